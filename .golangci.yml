@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [release, chaos]
+  build-tags: [servers, faults, interop, chaos, release]
   allow-serial-runners: true # wait for a concurrent run instead of failing
 
 linters:
@@ -144,7 +144,7 @@ linters:
         - {pattern: '^(fmt\.Print(|f|ln)|print|println)$', msg: a library does not write to standard output}
         - {pattern: '^slog\.(Default|SetDefault|Debug|Info|Warn|Error)(Context)?$', msg: use the injected logger}
         - {pattern: '^os\.Exit$', msg: only main may exit}
-        - {pattern: '^(testing|testing\.[A-Za-z]+|t|b|f|tb)\.(Skip|Skipf|SkipNow|Short)$', msg: do not skip; fail with the command that installs the missing dependency}
+        - {pattern: '^(testing|testing\.[A-Za-z]+|t|b|f|tb)\.(Skip|Skipf|SkipNow|Short)$', msg: do not skip; use a build tag or fail with the command that installs the missing dependency}
     funlen:
       lines: 80
       statements: -1

@@ -15,23 +15,31 @@ SCHEDULES ?= 20000
 SEED ?= 1
 TESTFLAGS ?=
 
+# The released commits, the oldest first. Exported Go names stay compatible with each,
+# and tests run their programs.
+RELEASES := d4b58ec bca89ea 0f9ede49
+
 # Version and revision are in the binary if there is a commit.
 STAMP := $(shell git rev-parse --verify --quiet HEAD >/dev/null 2>&1 && echo true || echo false)
 
 # Without cgo, so that all machines of one platform can share a build of the linter.
 LINTER := CGO_ENABLED=0 go tool -modfile=tools/go.mod golangci-lint
 
+# Three hashes mark the targets that a contributor needs first.
 .PHONY: help
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help:
+	@echo 'For every change:'
+	@awk -F ':.* ### ' '/^[a-z-]+:.* ### / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@echo 'For some changes (see docs/testing.md and docs/releasing.md):'
+	@awk -F ':.* ## ' '/^[a-z-]+:.* ## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: run
-run: build ## start journald with its own NATS server; the journal is in DATA (default ./data)
+run: build ### start journald with its own NATS server; the journal is in DATA (default ./data)
 	@echo 'Web page: http://127.0.0.1:8086. Journal: $(DATA). Program: bin/journald. Press Ctrl-C to stop.' >&2
 	@trap : INT; bin/journald serve --data '$(DATA)' || test $$? -eq 130 # after Ctrl-C
 
 .PHONY: build
-build: ## build bin/journald
+build: ### build bin/journald
 	CGO_ENABLED=0 go build -buildvcs=$(STAMP) -ldflags '-s -w' -o bin/journald ./cmd/journald
 
 # Packages that test and check the web page. journald needs none of them.
@@ -57,21 +65,16 @@ java: ## build, test and lint the client and the plug-ins in java/
 scenarios: build ## run the scenario files
 	@bin/journald test scenarios/*
 
-# Since each of these commits, exported Go names are only added.
-API_BASE := d4b58ec bca89ea
-
 .PHONY: compat
-compat: $(API_BASE:%=compat-%) ## check that the exported Go API is compatible with each API_BASE
+compat: $(RELEASES:%=compat-%) ## check that the exported Go API is compatible with each release
 
-compat-%:
-	@if git cat-file -e '$*^{commit}'; then \
-		$(MAKE) --no-print-directory bin/.api-$* && \
-		CGO_ENABLED=0 go -C tools run ./compat '$(CURDIR)/bin/.api-$*' '$(CURDIR)' incompatible.txt; \
-	else \
-		echo 'The API is not compared: git finds no commit $* in this clone.' >&2; \
-	fi
+# The first releases have no module kube.
+$(RELEASES:%=compat-%): compat-%: bin/.api-%
+	CGO_ENABLED=0 go -C tools run ./compat '$(CURDIR)/$<' '$(CURDIR)' incompatible.txt
+	test ! -d $</kube || CGO_ENABLED=0 go -C tools run ./compat '$(CURDIR)/$</kube' '$(CURDIR)/kube' incompatible.txt -modfile=newest.mod
 
 bin/.api-%:
+	@git cat-file -e '$*^{commit}' || { echo 'This clone lacks $*: run git fetch --unshallow.' >&2; exit 1; }
 	@rm -rf $@.new && mkdir -p $@.new
 	@git archive $* | tar -x -C $@.new
 	@mv $@.new $@
@@ -80,8 +83,16 @@ bin/.api-%:
 types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 	test/integrations/browser/node_modules/.bin/tsc -p test/integrations/browser
 
+# The linter vets for this system. The tests with a tag start programs that Windows lacks.
+.PHONY: crossvet
+crossvet: ## vet the source and the tests for macOS and Windows
+	CGO_ENABLED=0 go -C tools run ./crossvet darwin .. -tags=servers,faults,interop
+	CGO_ENABLED=0 go -C tools run ./crossvet windows ..
+	CGO_ENABLED=0 go -C tools run ./crossvet darwin ../kube -modfile=newest.mod
+	CGO_ENABLED=0 go -C tools run ./crossvet windows ../kube -modfile=newest.mod
+
 .PHONY: lint
-lint: compat types ## check style, types, layers and formatting, and that go.mod is tidy
+lint: compat types crossvet ### check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
 	@# The linter takes no -modfile, and the oldest client-go would take minutes to compile.
@@ -95,9 +106,10 @@ lint: compat types ## check style, types, layers and formatting, and that go.mod
 	go -C test/bench/failover/cmd/etcd mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
+	bash -n test/select
 
 .PHONY: fmt
-fmt: ## format the code
+fmt: ### format the code
 	$(LINTER) fmt ./...
 
 .PHONY: fuzz
@@ -108,31 +120,29 @@ fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 
 .PHONY: bench
 bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the same run
-	go test -p 1 -timeout 90m -run '^$$' -bench . $(TESTFLAGS) \
+	go test -tags servers,faults,interop -p 1 -timeout 90m -run '^$$' -bench . $(TESTFLAGS) \
 		$$(grep -rlE --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
 
 .PHONY: crash
-crash: testenv ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
-	JOURNALD_KILLS='$(KILLS)' JOURNALD_ROUNDS='$(ROUNDS)' go test -count 1 -timeout 60m -v \
+crash: testenv releases ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
+	JOURNALD_KILLS='$(KILLS)' JOURNALD_ROUNDS='$(ROUNDS)' go test -tags servers,faults -count 1 -timeout 60m -v \
 		-run '^Test(Kill|Takeover|Frozen|Termination)$$' $(TESTFLAGS) ./test/faults/crash
-	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -count 1 -timeout 60m $(TESTFLAGS) ./test/faults/backup
+	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -tags servers,faults -count 1 -timeout 60m $(TESTFLAGS) ./test/faults/backup
 
 .PHONY: soak
 soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
 	RAPID_CHECKS='$(CHECKS)' go test -count 1 -p 1 -timeout 5h $(TESTFLAGS) ./journal ./policy ./scenario ./view
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
-	JOURNALD_ALL_LAYOUTS=1 go test -count 1 -timeout 1h $(RACE) $(TESTFLAGS) ./adapters/zk
+	JOURNALD_ALL_LAYOUTS=1 go test -tags servers,faults -count 1 -timeout 1h $(RACE) $(TESTFLAGS) ./adapters/zk
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
 	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
-	JOURNALD_FAULTS='$(FAULTS)' go test -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
+	JOURNALD_FAULTS='$(FAULTS)' go test -tags servers,faults -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
 
 .PHONY: interop
-interop: testenv bin/journald-d4b58ec bin/journald-bca89ea ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; make test has a short one of each
-	JOURNALD_INTEROP=1 go test -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe ./test/faults/run
-	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
-	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime
-	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -count 1 -timeout 1h -v -run ReleasedServers ./cmd/journald
-	JOURNALD_RELEASES='$(abspath bin/journald-d4b58ec):$(abspath bin/journald-bca89ea)' go test -count 1 -v -run Clients ./test/faults/backup
+interop: testenv ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; CI has the short ones
+	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe ./test/faults/run
+	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -tags servers,faults,interop -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
+	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -tags servers,faults -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime
 
 .PHONY: clean
 clean: ## remove bin; the journal in DATA stays

@@ -41,4 +41,4 @@ test-cluster: build ## run the image and the manifests on a cluster of three nod
 .PHONY: generate
 generate: build ## write docs/reference from the code, the chart's files, and deploy/kubernetes from the chart
 	JOURNALD_PROGRAM='$(abspath bin/journald)' JOURNALD_GENERATE=1 CGO_ENABLED=0 \
-		go test -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/integrations/deploy
+		go test -tags servers -vet=off -count=1 -run '^TestGenerated' ./test/docs ./test/integrations/deploy

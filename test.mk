@@ -1,109 +1,77 @@
-# make check, make test and make test-faults. docs/testing.md describes them.
-#
-# make test runs three lanes at once, so that tests that wait for leases and elections
-# leave the processors to tests that compute:
-#
-#   test-processes    journald and other programs, as processes
-#   test-concurrent   packages with goroutines, under the race detector
-#   test-sequential   packages without goroutines, at a lower priority
-#
-# A package that no list names runs under the race detector. Each list begins with its
-# longest packages.
-
-PROCESSES := ./test/integrations/browser ./test/integrations/deploy ./test/integrations/flink ./test/docs ./test/load/audit ./test/bench/latency ./test/load/forget
-
-# These kill and freeze servers, and wait in real time for leases, sessions and alerts.
-# They need idle processors, so make test-faults runs them apart from the others.
-FAULT_PROCESSES := ./test/faults/outage ./test/faults/crash ./test/faults/backup ./test/faults/run ./test/integrations/interop ./internal/testenv/...
-FAULT_CONCURRENT := ./candidate/internal/exclusion
-
-# These flood a server or start dozens of programs at once, so each runs alone.
-FLOOD := ./test/load/limits ./test/load/operator
-
-# These run Flink, Druid and other Java programs with the jars of java/.
-PLUGINS := ./test/integrations/druidha ./test/integrations/flinkha ./test/integrations/javaclient
-
-# These run all scenarios, step by step, on real servers. Their adapters run under the
-# race detector in their own packages.
-BACKENDS := ./cmd/journald/internal/k8sbackend ./cmd/journald/internal/zkbackend
-
-# Only the tests in CONCURRENT_TESTS start goroutines here.
-SEQUENTIAL := ./scenario ./scenario/incident ./view/... ./replay/... ./config ./journal ./policy \
-	./test/arch ./internal/nats/blockfile ./internal/lib/errtext ./internal/sim/generate ./internal/lib/jsonscan \
-	./internal/wire/lockrecord ./internal/lib/nearest ./internal/history/records ./internal/lib/sse ./internal/lib/utc \
-	./internal/backup/segment ./internal/lib/redact ./internal/lib/utf8text ./internal/lib/yamltext
-CONCURRENT_TESTS := '^Test(ConcurrentHash|RulesAndWrites|EachFast|ReadEnds.*|SourceErrorAndPartialSummary)$$' \
-	./view ./scenario ./replay/export ./replay/verify
-
-# These have only benchmarks, or tests for make interop.
-BENCHMARKS := ./test/bench/failover ./test/bench/handover ./test/bench/heartbeats ./test/integrations/observe
-
-CONCURRENT = ./journal/natslog ./adapters/k8s ./cmd/journald ./server ./adapters/zk ./projector \
-	$$(go list ./... | grep -vxF "$$(go list $(PROCESSES) $(PLUGINS) $(BACKENDS) $(SEQUENTIAL) \
-		$(FAULT_PROCESSES) $(FAULT_CONCURRENT) $(FLOOD) $(BENCHMARKS))")
-
-# test/bulk.txt and test/faults.txt list single tests of these packages that run apart.
-packages_in = $(shell awk '/^\./ {print $$1}' $(1) | uniq)
-tests_in = '^($(shell awk '/^\./ {print $$2}' $(1) | paste -sd '|' -))$$'
-listed_in = -run $(call tests_in,$(1)) $(call packages_in,$(1))
-
-# Packages with fast tests that need only Go, and no root.
-FAST := ./server ./projector ./alive ./client ./candidate $(SEQUENTIAL)
+# The targets that run tests. A test's build tags decide which of them runs it, as
+# docs/testing.md describes.
 
 # SEED makes random cases and faults the same in each run. The targets crash, fuzz
 # and soak use new ones.
-check test-%: export RAPID_SEED = $(SEED)
-check test-%: export JOURNALD_SEED = $(SEED)
+test test-%: export RAPID_SEED = $(SEED)
+test test-%: export JOURNALD_SEED = $(SEED)
 
-# vet is part of make lint and make check. With each test it would also analyze all
-# dependencies, once more for the race detector. Without the detector there is no cgo
-# either, so that packages compiled by build and lint are reused.
+# vet is part of make lint. With each test it would also analyze all dependencies,
+# once more for the race detector. Without the detector there is no cgo either, so
+# that packages compiled by build and lint are reused.
 GOTEST := go test -vet=off -timeout 20m $(TESTFLAGS)
 PLAINTEST := env CGO_ENABLED=0 $(GOTEST)
 
 # Tests start the programs and the plug-ins that were built before them.
-test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
+test test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
 test-%: export JOURNALD_ELECTOR = $(abspath bin/elector)
 test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
-.PHONY: check
-check: scenarios ## run vet, the fast tests and the scenarios, in two minutes
-	CGO_ENABLED=0 go vet ./...
-	$(PLAINTEST) -p 3 -skip $(call tests_in,test/bulk.txt) $(FAST)
-
+# The tests mostly wait, so more packages run at once than a small machine has processors.
 .PHONY: test
-test: testenv build elector scenarios ## run the tests against real servers, and the scenarios
-	@go list -export -test -deps $(RACE) $(CONCURRENT) >/dev/null # compiles before any lease runs
-	@$(MAKE) --no-print-directory --jobs=3 --keep-going test-processes test-concurrent test-sequential 2>&1 | \
-		tee bin/test.log || \
-		{ echo 'Failed (bin/test.log has all):'; grep -E '^ *--- FAIL|^FAIL.|^panic:|^\[ERROR\]' bin/test.log; exit 1; }
+test: build ### run the tests that need only Go, in a few minutes
+	@echo 'Testing. Only failures are shown, and bin/test.log has all.'
+	@bin/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
+	@tail -n 1 bin/test.log
+	@{ failed=0; \
+		$(PLAINTEST) -p 8 ./... || failed=1; \
+		(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
+		exit $$failed; \
+	} 2>&1 | tee -a bin/test.log | \
+		awk '/^ok / {n++; next} !/^(\?|go: downloading) / {print} END {print n+0, "packages passed."}'
+	@echo 'make test-all adds the linter, the race detector, real servers (Kubernetes, ZooKeeper, Flink, Druid,'
+	@echo 'Chromium), kills and outages, and a release. It needs Debian, root and most of an hour.'
+
+.PHONY: test-all
+test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
+	@$(MAKE) --no-print-directory test-rest
+
+.PHONY: test-rest
+test-rest: testenv
+	@for target in lint test-servers test-faults chaos test-release; do $(MAKE) --no-print-directory $$target; done
+
+# The suites in test/ start journald as a process, into which the race detector of a
+# test can't see. So the detector is for all other packages.
+OUTSIDE_TEST = $$(go list -find -tags $(1) ./... | grep -v '/journald/test/')
+
+# Two lanes run at once, so that tests that wait for leases and elections leave the
+# processors to tests that compute.
+.PHONY: test-servers
+test-servers: testenv build elector releases ## run the tests on real servers, and the race detector
+	@go list -export -test -deps -tags servers $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null # compiles before any lease runs
+	@$(MAKE) --no-print-directory --jobs=2 --keep-going test-processes test-race 2>&1 | tee bin/test-servers.log || { \
+		echo 'Failed (bin/test-servers.log has all):'; \
+		grep -E '^ *--- FAIL|^FAIL.|^panic:|^\[ERROR\]' bin/test-servers.log; exit 1; }
 
 .PHONY: test-processes
 test-processes: build elector java
 	@failed=0; \
-	$(PLAINTEST) -p 1 $(PLUGINS) $(PROCESSES) $(BACKENDS) || failed=1; \
-	$(PLAINTEST) -p 2 $(call listed_in,test/bulk.txt) || failed=1; \
+	test/select servers none ./test/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
+	test/select servers 'none servers,race' $(call OUTSIDE_TEST,servers) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed
 
-.PHONY: test-concurrent
-test-concurrent: build elector
-	@$(GOTEST) -p 2 $(RACE) -skip $(call tests_in,test/bulk.txt test/faults.txt) $(CONCURRENT)
+.PHONY: test-race
+test-race: build elector releases
+	@$(GOTEST) -p 3 -tags servers $(RACE) $(call OUTSIDE_TEST,servers)
 
-.PHONY: test-sequential
-test-sequential:
-	@failed=0; \
-	nice -n 5 $(PLAINTEST) -p 1 $(SEQUENTIAL) || failed=1; \
-	(cd kube && nice -n 5 $(PLAINTEST) -p 1 -modfile=newest.mod ./...) || failed=1; \
-	nice -n 5 $(GOTEST) -p 1 $(RACE) -run $(CONCURRENT_TESTS) || failed=1; \
-	exit $$failed
-
+# The suites in test/load flood a server or start dozens of programs, so each runs alone.
 .PHONY: test-faults
-test-faults: testenv build elector ## run the tests with long outages, kills and freezes
+test-faults: TAGS = servers,faults
+test-faults: testenv build elector releases ## run the tests with long outages, kills and freezes
 	@failed=0; \
-	$(PLAINTEST) -p 2 $(FAULT_PROCESSES) || failed=1; \
-	$(PLAINTEST) -p 1 $(FLOOD) || failed=1; \
-	$(GOTEST) $(RACE) $(FAULT_CONCURRENT) || failed=1; \
-	$(GOTEST) -p 1 $(RACE) $(call listed_in,test/faults.txt) || failed=1; \
+	test/select $(TAGS) servers $$(go list -find -tags $(TAGS) ./test/... | grep -v /test/load/) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
+	test/select $(TAGS) servers ./test/load/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
+	test/select $(TAGS) servers $(call OUTSIDE_TEST,$(TAGS)) | xargs -r $(GOTEST) -p 1 $(RACE) || failed=1; \
 	exit $$failed
 
 .PHONY: elector
@@ -113,7 +81,7 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Restore/identities|Slip|SingleRestart/open|Truth/(install|single)|Fleet/identities
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Restore/identities|Slip|SingleRestart/open|Truth|Fleet/identities
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
@@ -137,14 +105,16 @@ CHAOS_PROGRAM ?= bin/journald
 CHAOS_DIR ?= $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 2000000 { print "/dev/shm" }')
 
 # The release from which an upgrade must end no term.
-CHAOS_BASE := bca89ea
-CHAOS_RELEASE ?= bin/journald-$(CHAOS_BASE)
+CHAOS_RELEASE ?= bin/journald-$(lastword $(RELEASES))
+# The last release whose agents know no batches.
+CHAOS_UNBATCHED := bin/journald-bca89ea
 
 .PHONY: chaos
-chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) ## inject faults into clusters in network namespaces, for five minutes (as root)
+chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) $(CHAOS_UNBATCHED) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
 		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
 		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_DIR='$(CHAOS_DIR)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
+		CHAOS_UNBATCHED='$(abspath $(CHAOS_UNBATCHED))' \
 		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \
 		-run '$(CHAOS_RUN)' $(TESTFLAGS) ./test/chaos
 
@@ -154,7 +124,10 @@ chaos-workers:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/worker ./test/chaos/cmd/worker
 	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 
-bin/journald-$(CHAOS_BASE) bin/journald-d4b58ec: bin/journald-%:
+.PHONY: releases
+releases: $(RELEASES:%=bin/journald-%) ## build the released programs, for the tests with them
+
+$(RELEASES:%=bin/journald-%): bin/journald-%:
 	@git cat-file -e '$*^{commit}' || { echo 'This clone lacks $*: run git fetch --unshallow.' >&2; exit 1; }
 	@rm -rf $@.source && mkdir -p $@.source
 	@git archive $* | tar -x -C $@.source
