@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	os.Exit(program.Run(withOperator{m}))
 }
 
-// pick returns the value for make test, or that for make interop.
+// pick returns the value for make test-faults, or that for make interop.
 func pick[T any](short, full T) T {
 	if isFull {
 		return full
