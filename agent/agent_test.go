@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -444,6 +445,10 @@ func TestOnFitAfterTheChecksPass(t *testing.T) {
 // The lease is lost, and OnRevoked hangs until the lease has expired. It is
 // cancelled and called again, and an error is logged.
 func TestLeaseExpiresBeforeTheProcessHasStopped(t *testing.T) {
+	synctest.Test(t, testLeaseExpiresBeforeTheProcessHasStopped)
+}
+
+func testLeaseExpiresBeforeTheProcessHasStopped(t *testing.T) {
 	j, log := newFakeJournal(policy.Managed), &testenv.LogBuffer{}
 	j.standing.Policy.Lease.Duration = policy.Duration(300 * time.Millisecond)
 	granted, stops, tries := make(chan Notice, 1), make(chan error, 10), 0
