@@ -4,6 +4,7 @@ package backup_test
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,8 +32,12 @@ func TestForgettingBeginsWithRetention(t *testing.T) {
 		says("no record of a group", "describe", "done/job", "--server", "http://"+m.http)
 	}
 	s.cut()
-	all := releases(t)
-	s.awaitLeader(s.agent(all[len(all)-1], "web-1"), 0)
+	var epoch uint64
+	for _, r := range programs(t) {
+		agent := s.askingAgent(r, r.Commit)
+		epoch = s.awaitLeader(agent, epoch)
+		s.stop(syscall.SIGTERM, agent)
+	}
 	says("jm-7", "history", "done/job")
 	s.audit()
 }

@@ -4,7 +4,7 @@
 // are killed at each step.
 //
 // Without JOURNALD_ALL_STEPS=1, which make crash sets, one instance is killed at one
-// step of each procedure. make interop adds the tests with released programs.
+// step of each procedure.
 package backup_test
 
 import (

@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -28,6 +27,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -38,11 +38,24 @@ const managed = "groups: [{name: shop, policy: {election: managed, lease: {durat
 
 // agent starts a candidate for shop/web over NATS.
 func (s *site) agent(program, name string) *member {
+	return s.agentAt(cmp.Or(s.external, "nats://"+s.members[0].nats), program, name)
+}
+
+// askingAgent starts an agent for an embedded server with retention. Over NATS that
+// of the first release can only read the journal itself, so it has to use HTTP.
+func (s *site) askingAgent(r journald.Release, name string) *member {
+	if r.Commit == "d4b58ec" {
+		return s.agentAt(s.url(), r.Path, name)
+	}
+	return s.agent(r.Path, name)
+}
+
+func (s *site) agentAt(url, program, name string) *member {
 	m := &member{name: name}
 	file := s.write(name+".yaml", fmt.Sprintf(
 		"server: %q\ngroup: shop\ncandidate: %s\ncomponents: [web]\naddress: \"%[2]s:1\"\nelection: managed\nprobe: {off: true}\n"+
 			"hooks: {onGranted: {command: [/bin/true]}, onRevoked: {command: [/bin/true]}}\n",
-		cmp.Or(s.external, "nats://"+s.members[0].nats), name))
+		url, name))
 	s.spawn(m, []string{}, program, "agent", "--config", file)
 	s.t.Cleanup(func() {
 		if s.stop(syscall.SIGKILL, m); s.t.Failed() {
@@ -259,19 +272,27 @@ func TestNoJournalBeginsBehindItsArchive(t *testing.T) {
 	s.fails("needs empty data directories", "restore", "--config", s.config(s.members[0]))
 }
 
-// JOURNALD_RELEASES lists released programs, the newest last. Without it the present
-// program stands in.
-func releases(t *testing.T) []string {
-	return filepath.SplitList(cmp.Or(os.Getenv("JOURNALD_RELEASES"), bin.Command(t.Context()).Path))
+// programs returns the released programs, and the present one.
+func programs(t *testing.T) []journald.Release {
+	return append(journald.Releases(t), journald.Release{Commit: "present", Path: bin.Command(t.Context()).Path})
 }
+
+func withEachProgram(t *testing.T, test func(*testing.T, journald.Release)) {
+	t.Parallel()
+	for _, r := range programs(t) {
+		t.Run(r.Commit, func(t *testing.T) { test(t, r) })
+	}
+}
+
+// knowsRetention reports whether a program notices that old records were removed.
+func knowsRetention(r journald.Release) bool { return r.Commit != "d4b58ec" && r.Commit != "bca89ea" }
 
 func TestDataAndClientsOfReleases(t *testing.T) {
 	t.Parallel()
-	all := releases(t)
-	for _, release := range all {
-		t.Run(filepath.Base(release), func(t *testing.T) {
+	for _, r := range programs(t) {
+		t.Run(r.Commit, func(t *testing.T) {
 			s := newSite(t, 1)
-			s.program, s.archive, s.more = release, "", managed
+			s.program, s.archive, s.more = r.Path, "", managed
 			s.start()
 			s.publish(150)
 			s.stop(syscall.SIGTERM, s.members...)
@@ -280,7 +301,7 @@ func TestDataAndClientsOfReleases(t *testing.T) {
 			s.useDirectory("archive")
 			s.start()
 			s.cut()
-			agent := s.agent(all[len(all)-1], "web-1")
+			agent := s.askingAgent(r, "web-1")
 			s.awaitLeader(agent, 0)
 			s.awaitArchived(s.publish(1))
 
@@ -299,30 +320,37 @@ func TestClientsOfExternalServers(t *testing.T) {
 	s.more = managed + withRetention
 	s.start()
 	s.cut()
-	s.awaitLeader(s.agent(bin.Command(t.Context()).Path, "web-1"), 0)
-	for _, release := range filepath.SplitList(os.Getenv("JOURNALD_RELEASES")) {
-		agent := s.agent(release, filepath.Base(release))
+	var epoch uint64
+	for _, r := range programs(t) {
+		agent := s.agent(r.Path, r.Commit)
+		if knowsRetention(r) {
+			epoch = s.awaitLeader(agent, epoch)
+			s.stop(syscall.SIGTERM, agent)
+			continue
+		}
 		require.Positive(t, s.exitCode(agent))
 		require.Contains(t, s.log(agent), "deny_purge")
 	}
 }
 
-// The network hides an agent while retention begins. A present one then ends, and
-// journald waits for a released one, which could not notice the cut.
-func TestClientsThatMissTheSwitch(t *testing.T) {
+// The network hides an agent while retention begins. One that knows retention then ends,
+// and journald waits for an older one, which could not notice the cut.
+func TestClientsThatMissTheSwitch(t *testing.T) { withEachProgram(t, testClientsThatMissTheSwitch) }
+
+func testClientsThatMissTheSwitch(t *testing.T, r journald.Release) {
 	s := newSite(t, 1)
 	own, direct := testenv.NATS(t)
 	s.external, s.more = direct, managed
 	s.start()
-	proxy, all := testenv.NewTCPProxy(t, own.Addr().String()), releases(t)
+	proxy := testenv.NewTCPProxy(t, own.Addr().String())
 	s.external = "nats://" + proxy.Addr()
-	agent := s.agent(all[len(all)-1], "web-1")
+	agent := s.agent(r.Path, "web-1")
 	s.awaitLeader(agent, 0)
 
 	proxy.Cut()
 	s.external, s.more = direct, managed+withRetention
 	s.restart()
-	if os.Getenv("JOURNALD_RELEASES") != "" {
+	if !knowsRetention(r) {
 		s.awaitFault("for the candidate shop/web-1")
 		proxy.Resume()
 		require.Zero(t, s.awaitFault("restart of the NATS clients").Cut)
@@ -376,12 +404,15 @@ func TestAbsentCandidateDelaysRetention(t *testing.T) {
 
 // New servers take the place of the lost ones, and the agent finds them.
 func TestClientsThatFoldEndAtARestore(t *testing.T) {
+	withEachProgram(t, testClientsThatFoldEndAtARestore)
+}
+
+func testClientsThatFoldEndAtARestore(t *testing.T, r journald.Release) {
 	s := newSite(t, 1)
 	lost, url := testenv.NATS(t)
 	s.external, s.more = url, managed
 	s.start()
-	all := releases(t)
-	agent := s.agent(all[len(all)-1], "web-1")
+	agent := s.agent(r.Path, "web-1")
 	s.awaitArchived(s.awaitLeader(agent, 0))
 
 	port := lost.Addr().(*net.TCPAddr).Port
@@ -395,18 +426,21 @@ func TestClientsThatFoldEndAtARestore(t *testing.T) {
 }
 
 func TestClientsThatFoldDelayRetention(t *testing.T) {
+	withEachProgram(t, testClientsThatFoldDelayRetention)
+}
+
+func testClientsThatFoldDelayRetention(t *testing.T, r journald.Release) {
 	s := newSite(t, 1)
 	s.archive, s.more = "", managed
 	s.start()
-	all := releases(t)
-	folding := s.agent(all[len(all)-1], "web-1")
+	folding := s.agent(r.Path, "web-1")
 	epoch := s.awaitLeader(folding, 0)
 
 	// With the default interval the agent is back before the first attempt.
 	s.archive, s.more = fmt.Sprintf("archive: {location: %q}\n", s.path("archive")), managed+withRetention
 	s.restart()
 	s.awaitFault("restart of the NATS clients")
-	asking := s.agent(all[len(all)-1], "web-2")
+	asking := s.askingAgent(r, "web-2")
 	s.stop(syscall.SIGTERM, folding)
 	s.awaitLeader(asking, epoch)
 	s.awaitCut(epoch)

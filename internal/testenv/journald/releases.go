@@ -1,0 +1,35 @@
+package journald
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Release is a released journald.
+type Release struct{ Commit, Path string }
+
+// Releases returns the programs of the commits in the Makefile's RELEASES, the oldest
+// first. It fails the test unless `make releases` has built them.
+func Releases(tb testing.TB) (releases []Release) {
+	tb.Helper()
+	module, err := exec.CommandContext(tb.Context(), "go", "env", "GOMOD").Output()
+	require.NoError(tb, err)
+	root := filepath.Dir(string(module))
+	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
+	require.NoError(tb, err)
+	commits := regexp.MustCompile(`(?m)^RELEASES := (\S.*)`).FindStringSubmatch(string(makefile))
+	require.NotNil(tb, commits, "the Makefile sets no RELEASES")
+
+	for commit := range strings.FieldsSeq(commits[1]) {
+		path := filepath.Join(root, "bin", "journald-"+commit)
+		require.FileExists(tb, path, "`make releases` builds it")
+		releases = append(releases, Release{commit, path})
+	}
+	return releases
+}
