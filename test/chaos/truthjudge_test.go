@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -18,6 +19,10 @@ import (
 const (
 	// tolerance is the error of a time. Stalls of the machine are added to it.
 	tolerance = time.Second
+	// maxStall is the most that a stall adds to an allowance.
+	maxStall = 2 * time.Second
+	// maxExcused is the most time that stalls make unknown, for one election in a whole run.
+	maxExcused = 7 * time.Second
 	// lastSeenWithin is the age of journald's last note that it observes, when it is killed.
 	lastSeenWithin = 6*time.Second + tolerance
 	// findsWithin is the time to find a server again that has returned.
@@ -84,6 +89,13 @@ func (c counts) String() string {
 		c.holdings, c.gaps, c.outages, c.alerts, c.checks)
 }
 
+// areEnough reports whether each comparison had material. The fixed scenes alone end five
+// holdings of each election and give it a long outage, and `check` runs about once a second.
+func (c counts) areEnough(elections int, whole span) bool {
+	return c.holdings >= 5*elections && c.gaps >= elections && c.outages >= elections && c.alerts >= elections/2 &&
+		c.checks >= int(whole.length()/(4*time.Second))
+}
+
 // trial compares journald's account of one election with the truth.
 type trial struct {
 	*election
@@ -91,6 +103,7 @@ type trial struct {
 	whole            span
 	terms            []shownTerm
 	gaps, unobserved []entry
+	excused          time.Duration // unknown for no other reason than a stall
 }
 
 // judge ends the run. It keeps journald's answers and the truth in files.
@@ -128,6 +141,9 @@ func (w *world) judge() {
 		}
 		before := total
 		t.compareTimes()
+		if compared := total.compared - before.compared; compared < whole.length()/3 {
+			w.failf("%s: only %s of %s were compared, which is less than a third", e, compared, whole)
+		}
 		t.compareReport(&report, before)
 		t.compareGaps()
 		t.compareTerms()
@@ -136,10 +152,13 @@ func (w *world) judge() {
 	w.writeFile("truth.log", truth.String())
 	w.compareAlerts(&total)
 	total.checks = len(w.checks)
+	if !total.areEnough(len(w.elections), whole) {
+		w.failf("the run has compared too little: %s", total)
+	}
 	if w.t.Failed() {
 		w.fetch("events.json", new(any), "get", "events")
 	}
-	w.log.Printf("TOTAL %s: %s | lateTimer=%.2fs", w.t.Name(), total, w.stalled(whole).Seconds())
+	w.log.Printf("TOTAL %s: %s | lateTimer=%.2fs", w.t.Name(), total, w.longestStall(whole).Seconds())
 }
 
 func (w *world) fetch(file string, result any, args ...string) {
@@ -148,8 +167,11 @@ func (w *world) fetch(file string, result any, args ...string) {
 	require.NoError(w.t, err)
 }
 
-// stalled returns the longest stall of the machine in or near s.
-func (w *world) stalled(s span) (longest time.Duration) {
+// stalled returns the time that stalls add to the allowances in s.
+func (w *world) stalled(s span) time.Duration { return min(w.longestStall(s), maxStall) }
+
+// longestStall returns the longest stall of the machine in or near s.
+func (w *world) longestStall(s span) (longest time.Duration) {
 	for _, stall := range w.stalls {
 		if stall.meets(s.widened(lockLife, lockLife)) {
 			longest = max(longest, stall.length())
@@ -260,7 +282,12 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 		if t.store == t.w.etcd || t.store == t.w.consul {
 			since = since.widened(max(lockLife+2*tolerance-findsWithin, 0), 0)
 		}
-		if t.total.unknown += compareEvery; !t.couldNotKnow(since) && t.w.stalled(moment(at)) < tolerance/2 {
+		t.total.unknown += compareEvery
+		if t.couldNotKnow(since) {
+			return ""
+		}
+		t.excused += compareEvery
+		if t.w.stalled(moment(at)) < tolerance/2 || t.excused > maxExcused {
 			return "journald says that it does not know, and could have known"
 		}
 		return ""
@@ -378,7 +405,7 @@ func (t *trial) compareReport(report *api.Report, before counts) {
 	logged := t.total.leaderless - before.leaderless
 	allowed := hidden + t.total.bounded - before.bounded + t.total.prolonged - before.prolonged + time.Duration(len(t.outages()))*tolerance
 	mayEnd := t.kinds[0] == "mutex" || t.kinds[0] == "election" // the time after an end is no downtime
-	t.w.log.Printf("REPORT %s: downtime=%.1fs logged=%.1fs", t.election, got.Downtime, logged.Seconds())
+	t.w.log.Printf("REPORT %s: compared=%s downtime=%.1fs logged=%.1fs", t.election, t.total.compared-before.compared, got.Downtime, logged.Seconds())
 	if got.Downtime > (logged+allowed).Seconds() || (!mayEnd && got.Downtime < (logged-allowed).Seconds()) {
 		t.w.failf("%s: the report has a downtime of %.1fs, and the log one of %s", t.election, got.Downtime, logged)
 	}
@@ -506,4 +533,21 @@ func (w *world) hasCause(n concern, at span) bool {
 			return !e.isOrderly(outage) && outage.length() >= leaderlessAfter-early && outage.widened(early-leaderlessAfter, late).meets(at)
 		})
 	})
+}
+
+func TestTruthCapsItsAllowances(t *testing.T) {
+	hour := moment(time.Now()).widened(0, time.Hour)
+	w := &world{journald: &server{}, stalls: []span{hour}}
+	require.Equal(t, 2*(tolerance+maxStall), w.around(hour.from).length())
+
+	blind := &trial{
+		election: &election{w: w, store: w.journald}, total: &counts{},
+		unobserved: []entry{{Since: hour.from, Lasted: policy.Duration(time.Hour)}},
+	}
+	w.journald.w = w
+	for range maxExcused / compareEvery {
+		require.Empty(t, blind.compareAt(hour.from, nil))
+	}
+	require.Contains(t, blind.compareAt(hour.from, nil), "could have known")
+	require.False(t, blind.total.areEnough(1, hour))
 }
