@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -43,7 +44,7 @@ func (c *Core) forget(d *journal.Forget, result view.Result) {
 
 // forgetAfter returns the time for a takeover with these rules.
 func (p *Projector) forgetAfter(rules int) time.Duration {
-	if p.cfg.ForgetAfter == nil || rules < 5 {
+	if p.cfg.ForgetAfter == nil || !feature.Forgetting.In(rules) {
 		return 0
 	}
 	return p.cfg.ForgetAfter()

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -28,7 +29,7 @@ type supersededTerm struct {
 // openReportedTerm returns the term that a record would supersede, or nil. The caller must hold p.mu.
 func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
 	d, isGrant := r.Event.Data.(*journal.Grant)
-	if !isGrant || p.cfg.Alive == nil || !p.core.Active() || p.core.View().Rules() < 3 {
+	if !isGrant || p.cfg.Alive == nil || !p.core.Active() || !feature.Downtime.In(p.core.View().Rules()) {
 		return nil
 	}
 	g := p.core.View().Group(r.Event.Group)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
@@ -405,7 +406,7 @@ func (t *Timeline) endGap(state *componentState, c *view.Component) {
 		endText = c.Term.Candidate + " leads"
 	}
 	switch {
-	case t.view.Rules() >= 3:
+	case feature.Downtime.In(t.view.Rules()):
 		endTime = c.LeaderlessUntil(endTime)
 	case c.Term != nil:
 		endTime = t.termStartTime(c.Term)
@@ -430,7 +431,7 @@ func (t *Timeline) termStartTime(term *view.Term) time.Time {
 // the zero time.
 func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) time.Time {
 	since := c.LeaderlessSince
-	if t.view.Rules() >= 3 {
+	if feature.Downtime.In(t.view.Rules()) {
 		state.leaseExpiredSince = time.Time{}
 		return since
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -256,7 +257,7 @@ func (t *Timeline) applyAndReport(r *journal.Record, at time.Time) {
 	result := t.view.Apply(r)
 	t.group = result.Group
 	t.eventOccurredAt = at
-	if t.view.Rules() >= 3 {
+	if feature.Downtime.In(t.view.Rules()) {
 		t.eventOccurredAt = result.OccurredAt
 	} else if result.Component != nil && result.Component.FromObserver() {
 		t.eventOccurredAt = view.OccurredAt(r)
@@ -605,7 +606,7 @@ func (t *Timeline) emitGap(gap *unreportedGap) {
 
 // reportTime returns the time at which the current record counts for a service (rule ReportedTime).
 func (t *Timeline) reportTime() time.Time {
-	if t.view.Rules() >= 3 {
+	if feature.Downtime.In(t.view.Rules()) {
 		return t.eventOccurredAt
 	}
 	return t.entryTemplate.Time

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -18,7 +19,7 @@ const maxMoves = 100
 // yields correct what is left, as when a candidate joins.
 
 func (g *Group) isBalanced() bool {
-	return g.Policy.Balance == policy.Even && g.Policy.Election == policy.Managed && g.tracksChanges()
+	return g.Policy.Balance == policy.Even && g.Policy.Election == policy.Managed && g.has(feature.Balance)
 }
 
 // Load returns the number of components that a candidate leads once all yields, and the

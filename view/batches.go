@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -36,10 +37,6 @@ const (
 	alertsEvery = time.Second
 )
 
-// tracksChanges reports whether the current part of the journal was written under
-// version 4 of the [Rules], or a later one.
-func (g *Group) tracksChanges() bool { return g.rulesVersion >= 4 }
-
 // NeedsRedirect reports whether Decide has met a group that needs batches, or has them.
 // See [Liveness.Redirected].
 func (v *View) NeedsRedirect() bool { return v.queue.needsRedirect }
@@ -48,7 +45,7 @@ func (v *View) NeedsRedirect() bool { return v.queue.needsRedirect }
 func (v *View) decidesInBatches(g *Group, now time.Time, live Liveness) bool {
 	isBalanced := g.isBalanced()
 	needsBatches := g.Batched || isBalanced || len(g.Components) >= largeGroup || g.queue.voidInARow >= manyVoid
-	if !g.tracksChanges() || !needsBatches {
+	if !g.has(feature.Batches) || !needsBatches {
 		return false
 	}
 	v.queue.needsRedirect = true
@@ -192,7 +189,7 @@ func (f *recordApplier) changeHolder(k *Candidate, change func() bool) {
 // the group itself if c is nil (rule StaleDecision).
 func (g *Group) IsOutdated(c *Component, d *journal.Decision) bool {
 	switch {
-	case d.Seen == 0 || !g.tracksChanges():
+	case d.Seen == 0 || !g.has(feature.Batches):
 		return d.Basis != g.Version
 	case c == nil:
 		return g.Changed > d.Seen
@@ -204,7 +201,7 @@ func (g *Group) IsOutdated(c *Component, d *journal.Decision) bool {
 // or about the group itself if c is nil. A decision that another one may follow in its batch must not
 // outdate that one, so it counts as if it were as old as the batch.
 func (f *recordApplier) noteChange(c *Component) {
-	if !f.raisesGroupVersion || !f.group.tracksChanges() {
+	if !f.raisesGroupVersion || !f.group.has(feature.Batches) {
 		return
 	}
 	changed := f.record.Sequence

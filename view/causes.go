@@ -12,9 +12,6 @@ type CauseNote struct {
 	Sequence uint64 `json:"sequence"`
 }
 
-// keepsCauses is like datesWork, for version 5.
-func (g *Group) keepsCauses() bool { return g.rulesVersion >= 5 }
-
 // applyCause notes the first cause that is recorded for a term (rule Cause). Nothing
 // is decided by it, and older rules read the record as one of an unknown target.
 func (f *recordApplier) applyCause(d *journal.TermCause) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -249,18 +250,20 @@ func componentRules(version int) []func(*decider) {
 		(*decider).updateTargetFailingAlert,
 		(*decider).updateUnhealthyLeaderAlert,
 	}
-	if version > 1 {
-		rules = append(rules,
-			(*decider).endTermOfStoppedSystem,
-			(*decider).updateLeaderUnpublishedAlert,
-			(*decider).updateYieldIgnoredAlert,
-		)
+	if feature.GuardedSystems.In(version) {
+		rules = append(rules, (*decider).endTermOfStoppedSystem, (*decider).updateLeaderUnpublishedAlert)
 	}
-	if version > 2 {
+	if feature.LastingTransfers.In(version) {
+		rules = append(rules, (*decider).updateYieldIgnoredAlert)
+	}
+	if feature.ElectionEnd.In(version) {
 		rules = append(rules, (*decider).endFinishedElection, (*decider).updateLockAbandonedAlert)
 	}
-	if version > 4 {
-		rules = append(rules, (*decider).decideSchedule, (*decider).forgetComponent)
+	if feature.Schedules.In(version) {
+		rules = append(rules, (*decider).decideSchedule)
+	}
+	if feature.Forgetting.In(version) {
+		rules = append(rules, (*decider).forgetComponent)
 	}
 	return rules
 }
@@ -330,7 +333,7 @@ func (d *decider) updateNoLeaderAlert() {
 
 	since := d.leaderlessSince()
 	isLeaderless := !since.IsZero()
-	if isLeaderless && g.datesWork() && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
+	if isLeaderless && g.has(feature.Downtime) && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
 		return // a holder that does not report may have followed the service
 	}
 	if isLeaderless && d.deadlinePassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
@@ -352,7 +355,7 @@ func (d *decider) updateNoLeaderAlert() {
 	// is renewing its lease. The alert NoLeader stays until it can.
 	case grantedSinceAlert:
 		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
-	case since.Before(alert.Since), since.Equal(alert.Since) && g.usesLegacyRules():
+	case since.Before(alert.Since), since.Equal(alert.Since) && !g.has(feature.LastRenewal):
 		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
 	}
 }
@@ -371,7 +374,7 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	}
 
 	alert := &journal.Alert{Name: alertNoLeader}
-	if t := c.Term; t != nil && d.group.datesWork() && isManaged && t.Stopped == 0 {
+	if t := c.Term; t != nil && d.group.has(feature.Downtime) && isManaged && t.Stopped == 0 {
 		// A lease that has ended knows its last renewal.
 		alert.Renewed = since.Add(-time.Duration(d.group.Policy.Lease.Duration))
 		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
@@ -473,7 +476,7 @@ func (d *decider) mayFindLapse(superseded time.Time) bool {
 	if d.component.observedLock() != nil || len(d.group.Unobserved) > 0 {
 		reported = maxTime(reported, superseded)
 	}
-	return d.group.datesWork() && !d.deadlinePassed(reported.Add(lateReportsWithin))
+	return d.group.has(feature.Downtime) && !d.deadlinePassed(reported.Add(lateReportsWithin))
 }
 
 // driftTimeout is how long a target must be out of sync to raise the alert
@@ -500,7 +503,7 @@ func (d *decider) updateDriftAlert() {
 		if t == nil {
 			continue
 		}
-		if !d.group.usesLegacyRules() && d.group.Targets[i].Guarded && t.Entry == nil {
+		if d.group.has(feature.GuardedSystems) && d.group.Targets[i].Guarded && t.Entry == nil {
 			continue // rule LeaderUnpublished reports this case
 		}
 		if !t.OutSince.IsZero() || d.isRecoveringFromDrift(t) {

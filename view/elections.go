@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -49,7 +50,7 @@ func (d *decider) decideManagedElection() {
 // term. Under the legacy rules, any yield counts as a transfer.
 func (d *decider) hasTransfer() bool {
 	y := d.component.Term.Yield
-	if d.group.usesLegacyRules() {
+	if !d.group.has(feature.LastingTransfers) {
 		return y != nil
 	}
 
@@ -65,7 +66,7 @@ func (d *decider) electLeader() {
 	next := d.bestCandidate(func(k *Candidate) bool { return d.isEligible(k) && !d.isOnlyInBackup(k) })
 
 	// The holder may have ended its term with a revoke in place of a release.
-	if y := d.component.handoverState().Successor; y != nil && d.group.datesWork() {
+	if y := d.component.handoverState().Successor; y != nil && d.group.has(feature.SteeredElector) {
 		next = cmp.Or(d.requestedSuccessor(y.To, false), next)
 	}
 	// The candidate that a forced transfer has named takes precedence, even if
@@ -131,7 +132,7 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 	// Heartbeats are not in the journal, so the revoke records the last renewal
 	// of the lease.
 	end := d.liveness.Ended[t.holderKey(d.group)]
-	if reason == reasonExpired && !d.group.usesLegacyRules() && !end.Renewed.IsZero() {
+	if reason == reasonExpired && d.group.has(feature.LastRenewal) && !end.Renewed.IsZero() {
 		revoke.Lease = &journal.LeaseEnd{Renewed: end.Renewed, Sequence: end.Sequence}
 		revoke.Lease.Proven, revoke.End = d.dateLapse(end.Renewed)
 	}
@@ -173,7 +174,7 @@ func (d *decider) successor() *Candidate {
 // before its process was restarted.
 func (d *decider) isFormerHolder(k *Candidate) bool {
 	t := d.component.Term
-	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || !d.group.usesLegacyRules())
+	return k.Name == t.Candidate && (k.Incarnation == t.Incarnation || d.group.has(feature.RestartedCandidate))
 }
 
 // requestedSuccessor returns the candidate that an operator's transfer or a
@@ -291,7 +292,7 @@ func (c *Component) hasFailedToConfirm(k *Candidate) bool {
 // otherwise equal states get different ids.
 func (d *decider) newGrant(k *Candidate, since time.Time) *journal.Grant {
 	state := d.group.Version
-	if d.group.tracksChanges() {
+	if d.group.has(feature.Batches) {
 		state = d.component.Epoch // the version may differ when a batch is stored
 	}
 	seed := fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d",

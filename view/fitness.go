@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -49,7 +50,7 @@ func (g *Group) isFitForTransfer(c *Component, k *Candidate, now time.Time) bool
 // isAvailableWithoutHealthChecks reports whether a candidate has no health
 // checks, and is available.
 func (g *Group) isAvailableWithoutHealthChecks(k *Candidate) bool {
-	return !g.usesLegacyRules() && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
+	return g.has(feature.LastingTransfers) && k.Rank == healthUnknown && len(k.Checks) == 0 && k.isAvailable()
 }
 
 // earliestAvailableTime returns the time at which a candidate's hold-down is
@@ -295,7 +296,7 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 
 	// The alert ObserversSilent may be due but not recorded yet, so check its
 	// condition as well.
-	return g.usesLegacyRules() || !g.areAllSilent()
+	return !g.has(feature.CautiousSilence) || !g.areAllSilent()
 }
 
 // candidatesFor returns the candidates that may lead a component. Usually these
@@ -307,7 +308,7 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 // are those of the first component that its leader has joined for, provided
 // that it leads that one too.
 func (g *Group) candidatesFor(c *Component) []*Candidate {
-	if len(c.candidates) > 0 || c.Term == nil || g.usesLegacyRules() || g.Policy.Election == policy.Managed {
+	if len(c.candidates) > 0 || c.Term == nil || !g.has(feature.SharedCandidates) || g.Policy.Election == policy.Managed {
 		return c.candidates
 	}
 

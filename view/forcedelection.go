@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -70,7 +71,7 @@ func (c *Component) forcedElectionForYield(t *Target) *ForcedElection {
 // component when its leader must yield. Then the leader needs no client of
 // journald.
 func (g *Group) YieldsByLockSeizure(c *Component) bool {
-	if g.usesLegacyRules() || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
+	if !g.has(feature.LockHandover) || g.Policy.Handover != policy.Lock || g.Policy.Election == policy.Managed {
 		return false
 	}
 	return slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {

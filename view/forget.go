@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -35,7 +36,7 @@ func (c *Component) IsForgotten() bool {
 // setForgetAfter starts all times when forgetting begins, since none were kept before.
 func (v *View) setForgetAfter(d *journal.Takeover) {
 	after, begins := time.Duration(d.ForgetAfter), v.forgetAfter == 0
-	if d.Rules < 5 {
+	if !feature.Forgetting.In(d.Rules) {
 		after = 0
 	}
 	if after == v.forgetAfter {

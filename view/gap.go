@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -96,7 +97,7 @@ func (c *Component) Vacancy() Vacancy {
 
 // beginWork notes that the holder of the open term works from a time on.
 func (f *recordApplier) beginWork(c *Component, at time.Time) {
-	if !f.group.datesWork() {
+	if !f.group.has(feature.Downtime) {
 		return
 	}
 	t := c.Term
@@ -113,7 +114,7 @@ func (f *recordApplier) beginWork(c *Component, at time.Time) {
 // have worked, unless that is noted already.
 func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	t := c.Term
-	if !f.group.datesWork() || t.Stopped != 0 {
+	if !f.group.has(feature.Downtime) || t.Stopped != 0 {
 		return
 	}
 	at = minTime(maxTime(at, maxTime(t.Since, t.Began.timeOrZero())), f.view.time).UTC()
@@ -149,7 +150,7 @@ func (f *recordApplier) noteFirstCandidate(components []string) {
 func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		f.stopWork(c, f.occurredAt)
-		if f.group.datesWork() && c.Vacancy().End == "" && c.Vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
+		if f.group.has(feature.Downtime) && c.Vacancy().End == "" && c.Vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
 			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
 		}
 	}
@@ -169,7 +170,7 @@ func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
 // holder. One that can't work leaves a gap, although it keeps the lock.
 func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	c := f.component
-	if !f.group.datesWork() || f.record.Event.Role() != journal.RoleObserver {
+	if !f.group.has(feature.Downtime) || f.record.Event.Role() != journal.RoleObserver {
 		return
 	}
 	c.Term.mutableNotes().UnfitStandbys = d.UnfitStandbys
@@ -186,7 +187,7 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
 	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
 	switch {
-	case !d.group.datesWork():
+	case !d.group.has(feature.Downtime):
 	case proven.IsZero() && renewed.Sub(d.liveness.Since) < clockTolerance:
 		return proven, journal.EndUnmeasured
 	case renewed.Sub(proven) > clockTolerance/2:
@@ -271,7 +272,7 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 
 // lastChange returns the time before which the next term can't have begun.
 func (g *Group) lastChange(c *Component) time.Time {
-	if !g.datesWork() {
+	if !g.has(feature.Downtime) {
 		return c.LeaderlessSince
 	}
 	if c.Epoch == 0 && !c.FromObserver() {
@@ -292,7 +293,7 @@ func (c *Component) updateLeaderless(g *Group, now time.Time) {
 
 // isLeaderless reports whether a component needs a leader and has none.
 func (c *Component) isLeaderless(g *Group) bool {
-	if t := c.Term; t != nil && !t.Released && g.HolderLeft(t) == 0 && (!g.datesWork() || g.isWorking(t)) {
+	if t := c.Term; t != nil && !t.Released && g.HolderLeft(t) == 0 && (!g.has(feature.Downtime) || g.isWorking(t)) {
 		return false
 	}
 	return c.needsLeader() && !g.hasObservedLeader(c)
@@ -351,7 +352,7 @@ func (c *Component) HasEnded() bool { return c.Handover != nil && !c.Handover.En
 
 func (f *recordApplier) endElection() {
 	c := f.component
-	if !f.group.datesWork() || c.HasEnded() {
+	if !f.group.has(feature.ElectionEnd) || c.HasEnded() {
 		return
 	}
 	h := c.mutableHandover()

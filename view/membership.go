@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -185,7 +186,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
 	}
 
-	if d.Managed && f.group.plansAhead() && f.group.isUnusedButFor(k) {
+	if d.Managed && f.group.has(feature.ManagedOnRequest) && f.group.isUnusedButFor(k) {
 		f.group.AsksManaged = true
 	}
 
@@ -211,7 +212,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k.Heard = f.record.Sequence
 	f.resumeTermsAfterLeave(k)
 	k.Left, k.LeftAt = 0, time.Time{}
-	k.KnowsBatches = f.group.tracksChanges() && f.record.Event.FollowsNewRules()
+	k.KnowsBatches = f.group.has(feature.Batches) && f.record.Event.FollowsNewRules()
 	if f.group.Batched && !k.KnowsBatches {
 		f.addAnomaly(&f.group.Anomalies, "old-client", k.Name+" has joined directly through NATS; "+
 			"if it is a Go client or agent of 0.1.0 or older, it learns of no grant until it is restarted or upgraded")
@@ -247,7 +248,7 @@ func (g *Group) isUnusedButFor(k *Candidate) bool {
 // ended: its process was replaced by a new one. It may have led components that
 // it has not joined for.
 func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
-	if f.group.usesLegacyRules() {
+	if !f.group.has(feature.RestartedCandidate) {
 		return
 	}
 	for c := range f.group.index.overlapsByCandidate[k.Name] {
@@ -294,7 +295,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	f.group.removeCandidate(k)
 	k.Joined = 0
 	k.Left = f.record.Sequence
-	if f.group.tracksChanges() && !k.KnowsBatches {
+	if f.group.has(feature.Batches) && !k.KnowsBatches {
 		k.LeftAt = f.view.time
 	}
 	k.Heard = f.record.Sequence
@@ -519,7 +520,7 @@ func (f *recordApplier) applySilence(d *journal.Stale) Result {
 	k.Silent = &Silence{Sequence: f.record.Sequence, Since: f.view.time}
 	k.Rank = healthUnknown
 	for _, c := range k.Checks {
-		failed := !f.group.usesLegacyRules() && c.Status == healthFail
+		failed := f.group.has(feature.CautiousSilence) && c.Status == healthFail
 		*c = Check{Run: c.Run, Reason: c.Reason}
 		// Keep the failed status of the check, so that a candidate can't shed a
 		// failure by going silent (rules Fit and UnfitGrant).

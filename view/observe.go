@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -23,16 +24,16 @@ import (
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) Result {
-	if f.component != nil && f.group.keepsCauses() && d.Cause != nil && f.record.Event.Role() == journal.RoleObserver {
+	if f.component != nil && f.group.has(feature.Causes) && d.Cause != nil && f.record.Event.Role() == journal.RoleObserver {
 		f.applyCause(d.Cause)
 	}
-	if f.component != nil && f.group.datesWork() && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
+	if f.component != nil && f.group.has(feature.ObserverNotes) && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
 		gap := f.applyObserverNote(d)
 		result := f.appliedWithoutVersionBump()
 		result.LateGap = gap
 		return result
 	}
-	if !d.Since.IsZero() && !f.group.usesLegacyRules() {
+	if !d.Since.IsZero() && f.group.has(feature.ObservedElections) {
 		f.applyObserverInterruption(d)
 		return f.appliedWithoutVersionBump()
 	}
@@ -51,7 +52,7 @@ func (f *recordApplier) applyObservation(d *journal.Watch) Result {
 
 	// Skip observations that are not newer than the known content. The expiry
 	// of a lock is an exception, because it doesn't change the revision.
-	lockExpired := !f.group.usesLegacyRules() && spec.Guarded &&
+	lockExpired := f.group.has(feature.GuardedSystems) && spec.Guarded &&
 		d.Revision == t.Revision && d.Holder == "" && t.Holder != ""
 	if d.Revision <= t.Revision && !lockExpired {
 		return f.appliedWithoutVersionBump()
@@ -119,7 +120,7 @@ func (f *recordApplier) compareEntry(t *Target, d *journal.Watch, previous *jour
 		t.observeExpectedEntry(f.view.time, intent)
 		return
 	}
-	if !f.group.usesLegacyRules() && t.Pushed == 0 && !t.Due {
+	if f.group.has(feature.ForeignEntries) && t.Pushed == 0 && !t.Due {
 		f.observeUnwrittenTarget(t, d)
 		return
 	}
@@ -157,7 +158,7 @@ func (f *recordApplier) observeUnwrittenTarget(t *Target, d *journal.Watch) {
 // that share an object also share its fence.
 func (f *recordApplier) showsOlderIntent(i *Intent, t *Target, d *journal.Watch) bool {
 	oldest := i.Sequence
-	if !f.group.usesLegacyRules() {
+	if f.group.has(feature.ForeignEntries) {
 		oldest = i.Replaced
 	}
 	hasOlderFence := t.Pushed < d.Sequence && d.Sequence < oldest
@@ -213,7 +214,7 @@ func (t *Target) hasFenceBelowIntent(i *Intent) bool { return t.Fence != 0 && t.
 // addForeignEntry records that a target shows an entry that somebody else
 // wrote. journald never removes it, even if the object's sequence changes.
 func (f *recordApplier) addForeignEntry(t *Target, target string) {
-	t.Foreign = !f.group.usesLegacyRules()
+	t.Foreign = f.group.has(feature.ForeignEntries)
 	f.addAnomaly(&f.component.Anomalies, "foreign-entry",
 		fmt.Sprintf("%s shows %s of session %s, which no confirmation set",
 			target, t.Entry.Address, t.Entry.Session))
@@ -268,7 +269,7 @@ const driftAlertThreshold = 3
 func (f *recordApplier) observeGuardedTarget(
 	t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string,
 ) Result {
-	if !f.group.usesLegacyRules() {
+	if f.group.has(feature.GuardedSystems) {
 		t.updateLeaderlessSince(f.component, f.view.time, previous, previousHolder)
 		f.countForcedElection(d, previousHolder)
 	}
@@ -279,7 +280,7 @@ func (f *recordApplier) observeGuardedTarget(
 		t.Renewed = false
 		t.Due = false
 		return f.observePublishedEntry(t, d, previous)
-	case !f.group.usesLegacyRules():
+	case f.group.has(feature.GuardedSystems):
 		f.observeErasedEntry(t, d, previousHolder)
 	default:
 		f.restoreErasedEntry(t, d)
@@ -324,7 +325,7 @@ func (t *Target) cancelWrites() {
 // of the term, if another process holds their lock. Such writes exist only with
 // version 1 of the rules.
 func (f *recordApplier) cancelPushesOfErasedEntries() {
-	if !f.group.usesLegacyRules() {
+	if f.group.has(feature.GuardedSystems) {
 		return
 	}
 	for i := range f.group.Targets {

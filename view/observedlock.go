@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -35,7 +36,7 @@ func (c *Component) observedLock() *ObservedLock {
 // isLockObservation reports whether an observation is about the lock of an
 // election instead of a target.
 func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
-	return !f.group.usesLegacyRules() && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
+	return f.group.has(feature.ObservedElections) && d.Revision == 0 && f.group.TargetSpec(d.Target) == nil &&
 		f.record.Event.Source == journal.RoleObserver.Source(d.Target)
 }
 
@@ -52,10 +53,10 @@ func (f *recordApplier) observeLock(d *journal.Watch) Result {
 		Since:    f.view.time,
 		Sequence: f.record.Sequence,
 	}
-	if d.Vacant == journal.EndLapsed && f.group.datesWork() {
+	if d.Vacant == journal.EndLapsed && f.group.has(feature.Downtime) {
 		f.component.Handover.ObservedLock.LapsedAt = OccurredAt(f.record)
 	}
-	if d.Entry != nil && f.group.datesWork() {
+	if d.Entry != nil && f.group.has(feature.OneHolding) {
 		hasJoined := func(name string) bool { return f.group.Candidates[name] != nil }
 		f.component.Handover.LockHasNames = f.component.Handover.LockHasNames || slices.ContainsFunc(namesOf(d.Entry), hasJoined)
 	}
@@ -120,7 +121,7 @@ const SameHoldingWithin = 3 * time.Second
 // term, with another name. Flink's lock has only a random id for its holder.
 func (f *recordApplier) namesObservedHolder(d *journal.Grant) bool {
 	t := f.component.Term
-	return f.group.datesWork() && f.component.FromObserver() && t != nil && t.Stopped == 0 && d.Decision == nil &&
+	return f.group.has(feature.OneHolding) && f.component.FromObserver() && t != nil && t.Stopped == 0 && d.Decision == nil &&
 		t.Session == d.Session && t.Candidate != d.Candidate
 }
 
@@ -129,7 +130,7 @@ func (f *recordApplier) namesObservedHolder(d *journal.Grant) bool {
 func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 	c, t := f.component, f.component.Term
 	switch {
-	case !f.group.datesWork() || t == nil || t.Stopped != 0 || d.Decision != nil:
+	case !f.group.has(feature.OneHolding) || t == nil || t.Stopped != 0 || d.Decision != nil:
 		return false
 	case d.Continues == t.Session, d.Session == t.Session:
 		return true

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -24,7 +25,7 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 		return f.result(Invalid, why)
 	}
 
-	isRejectedByOldRules := !f.group.usesLegacyRules() && !f.legacyRulesAcceptTransfer(d)
+	isRejectedByOldRules := f.group.has(feature.LastingTransfers) && !f.legacyRulesAcceptTransfer(d)
 	order := &Transfer{Sequence: f.record.Sequence, To: d.To, Force: d.Force, Reason: d.Reason}
 	if f.group.Policy.Election == policy.Managed {
 		order.Until = f.view.time.Add(time.Duration(f.group.Policy.Lease.Duration))
@@ -47,7 +48,7 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 // same decisions as outdated.
 func (f *recordApplier) legacyRulesAcceptTransfer(d *journal.Transfer) bool {
 	t := f.component.Term
-	if f.group.usesLegacyRules() || t == nil || t.Yield != nil {
+	if !f.group.has(feature.LastingTransfers) || t == nil || t.Yield != nil {
 		return false
 	}
 
@@ -331,7 +332,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) Result {
 		order = nil
 	}
 
-	replaced, balances := t.Yield != nil, d.Balances && f.group.tracksChanges()
+	replaced, balances := t.Yield != nil, d.Balances && f.group.has(feature.Balance)
 	f.group.index.countYield(t, -1)
 	t.Yield = &Yield{
 		Sequence: f.record.Sequence,
@@ -415,7 +416,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 	if d.Name == alertYieldIgnored && c != nil {
 		c.exemptIgnoredYieldFromRateLimit()
 	}
-	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.datesWork() {
+	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
 		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
 		c.Term.mutableNotes().Lapsed = true
 		c.mutableHandover().Vacancy = &Vacancy{

@@ -3,6 +3,7 @@ package view
 import (
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -89,9 +90,9 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	e := &f.record.Event
 	_, isWatch := e.Data.(*journal.Watch) // a term that is adopted from a target is never backdated
 	switch role := e.Role(); {
-	case isWatch || f.group.usesLegacyRules():
+	case isWatch || !f.group.has(feature.ObservedElections):
 		return r
-	case role == journal.RoleObserver || !f.group.datesWork():
+	case role == journal.RoleObserver || !f.group.has(feature.Downtime):
 		f.occurredAt = minTime(OccurredAt(f.record), f.view.time)
 		return r
 	case role == journal.RoleProjector, role == journal.RoleOperator && isFromOperator(e):

@@ -3,6 +3,7 @@ package view
 import (
 	"slices"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -13,20 +14,8 @@ import (
 // with which it starts to act, and every program applies and verifies the
 // following records by that version (rule RulesVersion).
 //
-// Version 1 is called the legacy rules. The main changes in version 2 are:
-//
-//   - journald never writes an entry that another system publishes.
-//   - It ends the terms of such a system when the system has stopped.
-//   - It records the leader of an election that it only observes.
-//   - In such an election, a leader yields only to a participant.
-//
-// Version 3 dates a change of leader by the work and not by its record, and
-// knows elections that have ended (gap.go).
-//
-// Version 4 decides in batches (batches.go), and can spread leadership (balance.go).
-//
-// Version 5 schedules transfers (schedule.go), can forget (forget.go), and elects
-// where a first candidate asks for it.
+// Package feature has the table of what each version has added. Version 1 is called
+// the legacy rules.
 //
 // Released clients over NATS fold their group themselves, by version 2. So a
 // later version may decide differently and keep more facts. But until a group's
@@ -34,20 +23,11 @@ import (
 // on the standing of the candidates, which TestReleasedClientsAgree checks.
 const Rules = 5
 
-// datesWork reports whether the current part of the journal was written under
-// version 3 of the [Rules], or a later one.
-func (g *Group) datesWork() bool { return g.rulesVersion >= 3 }
-
-// plansAhead is like datesWork, for version 5.
-func (g *Group) plansAhead() bool { return g.rulesVersion >= 5 }
+// has reports whether the current part of the journal was written under rules with a feature.
+func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }
 
 // Rules returns the version of the rules that the newest takeover states.
 func (v *View) Rules() int { return v.rulesVersion }
-
-// usesLegacyRules reports whether the current part of the journal was written
-// under version 1 of the [Rules]. Takeovers of that time state no version, so
-// rulesVersion may also be 0.
-func (g *Group) usesLegacyRules() bool { return g.rulesVersion <= 1 }
 
 // setRulesVersion sets the version of the rules for the following records.
 func (v *View) setRulesVersion(version int) {
@@ -75,7 +55,7 @@ func (v *View) setRulesVersion(version int) {
 // of the candidates, the system uses other names. Then the result is true for
 // all.
 func (g *Group) takesPartInElection(c *Component, k *Candidate) bool {
-	if g.usesLegacyRules() || g.Policy.Election == policy.Managed {
+	if !g.has(feature.ObservedElections) || g.Policy.Election == policy.Managed {
 		return true
 	}
 
@@ -103,7 +83,7 @@ func (t *Target) listsParticipant(k *Candidate) bool {
 func (g *Group) hasObservedLeader(c *Component) bool {
 	for i := range g.Targets {
 		if spec := &g.Targets[i]; spec.Observe && c.Targets[spec.Name] != nil && c.Targets[spec.Name].Entry != nil {
-			return !g.usesLegacyRules()
+			return g.has(feature.ObservedElections)
 		}
 	}
 	return false

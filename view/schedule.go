@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -47,7 +48,7 @@ func (s *Schedule) IsCauseOf(d *journal.Decision) bool {
 func (f *recordApplier) scheduleRejection(d *journal.Schedule) string {
 	g, c := f.group, f.component
 	switch k, s := g.Candidates[d.To], c.Schedule(); {
-	case !g.plansAhead():
+	case !g.has(feature.Schedules):
 		return "not all instances of journald know schedules yet"
 	case !d.At.After(f.view.time):
 		return "its time has passed: it is " + formatTime(f.view.time)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -103,7 +104,7 @@ func (d *decider) updateLeaderSilentAlert() {
 		leader = d.group.Candidates[d.component.Term.Candidate]
 	}
 
-	hasLeft := leader != nil && leader.Left != 0 && !d.group.usesLegacyRules()
+	hasLeft := leader != nil && leader.Left != 0 && d.group.has(feature.CautiousSilence)
 	if leader == nil || leader.Silent == nil || hasLeft {
 		d.clearAlert(alertLeaderSilent, "the leader's agent was heard again, or it leads no more", 0)
 		return

@@ -3,6 +3,7 @@ package view
 import (
 	"slices"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -74,7 +75,7 @@ func (g *Group) chosenSuccessor(c *Component) *Candidate {
 // with the one whose candidates it shares, since those are who must stand back.
 func (f *recordApplier) steerSharedElection() {
 	c := f.component
-	if !f.group.datesWork() || c.HasCandidates() || len(f.group.candidatesFor(c)) == 0 || !c.Term.Yield.Ordered {
+	if !f.group.has(feature.SteeredElector) || c.HasCandidates() || len(f.group.candidatesFor(c)) == 0 || !c.Term.Yield.Ordered {
 		return
 	}
 	first := f.group.Components[f.group.Candidates[c.Term.Candidate].Components[0]]
@@ -86,7 +87,7 @@ func (f *recordApplier) steerSharedElection() {
 // of an exclusion.
 func (f *recordApplier) noteExcludedWinner(holder *Candidate) {
 	c := f.component
-	if holder.Excluded && f.group.datesWork() && f.group.Policy.Election != policy.Managed && c.handoverState().ForcedTo != holder.Name {
+	if holder.Excluded && f.group.has(feature.SteeredElector) && f.group.Policy.Election != policy.Managed && c.handoverState().ForcedTo != holder.Name {
 		c.Term.mutableNotes().Exclusion = holder.ExcludedBy
 		c.Term.Notes.IsLastResort = isAlertActive(c.Alerts, alertNoLeader)
 	}

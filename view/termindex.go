@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -199,7 +200,7 @@ func (g *Group) componentsOf(candidate string) []*Component {
 // of c because nobody has joined for them, such as Flink's jobs. See
 // candidatesFor.
 func (g *Group) componentsSharingCandidates(c *Component) (sharing []*Component) {
-	if c.Term == nil || g.usesLegacyRules() || g.Policy.Election == policy.Managed {
+	if c.Term == nil || !g.has(feature.SharedCandidates) || g.Policy.Election == policy.Managed {
 		return nil
 	}
 	holder := g.Candidates[c.Term.Candidate]

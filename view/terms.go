@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -47,7 +48,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 
 	// The lock's revision is remembered even if the grant is rejected below.
 	older := c.recordLockRevision(d.Lock)
-	observed := !f.group.usesLegacyRules() && f.record.Event.Role() == journal.RoleObserver
+	observed := f.group.has(feature.ObservedElections) && f.record.Event.Role() == journal.RoleObserver
 	switch {
 	case !observed && f.namesObservedHolder(d):
 	case c.Term != nil && c.Term.Session == d.Session:
@@ -65,14 +66,14 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 	switch {
 	case f.continuesHolding(d, observed):
 		f.renameTerm(d)
-	case f.group.datesWork() && (follows || (c.FromObserver() && !observed)): // or the observer lags
+	case f.group.has(feature.Follows) && (follows || (c.FromObserver() && !observed)): // or the observer lags
 		f.supersedeTerm(d.Candidate, originGuardedTarget)
 		f.openTerm(d.Candidate, d.Session)
 	default:
 		f.supersedeTerm(d.Candidate, originGrant)
 		f.openTerm(d.Candidate, d.Session)
 	}
-	if f.group.datesWork() && d.Follows != "" {
+	if f.group.has(feature.Follows) && d.Follows != "" {
 		c.Term.mutableNotes().Follows = d.Follows
 	}
 	if observed != c.FromObserver() {
@@ -99,7 +100,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 	if f.group.Policy.Election != policy.Managed {
 		f.beginWork(c, term.Since)
 	}
-	if f.group.datesWork() && f.view.time.Sub(term.Since) > clockTolerance {
+	if f.group.has(feature.Downtime) && f.view.time.Sub(term.Since) > clockTolerance {
 		term.mutableNotes().RecordedAt = f.view.time
 	}
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
@@ -225,7 +226,7 @@ func (f *recordApplier) closeTerm() {
 	if y.Forced {
 		c.mutableHandover().ForcedTo = y.To
 	}
-	if f.group.datesWork() && y.To != "" && y.To != t.Candidate {
+	if f.group.has(feature.SteeredElector) && y.To != "" && y.To != t.Candidate {
 		c.mutableHandover().Successor = y
 	}
 	if holder := f.group.Candidates[t.Candidate]; holder != nil {
@@ -454,10 +455,10 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	// Leadership may have ended before this record: an observer can report
 	// late, and an expired holder was last seen at its last renewal.
 	ended := f.termChangeTime(c.Term.Since)
-	if d.Lease != nil && !f.group.usesLegacyRules() {
+	if d.Lease != nil && f.group.has(feature.LastRenewal) {
 		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
-	if f.group.datesWork() {
+	if f.group.has(feature.Downtime) {
 		if f.record.Event.Role() == journal.RoleObserver {
 			c.forgetStopAfter(maxTime(ended, f.occurredAt), d.Lease != nil)
 		}
@@ -499,7 +500,7 @@ func (f *recordApplier) penalizeRevokedHolder(d *journal.Revoke) {
 	if d.Reason == reasonConfirmTimeout {
 		h := c.mutableHandover()
 		tried := unconfirmedCandidate{Candidate: k.Name, Incarnation: k.Incarnation}
-		if !f.group.usesLegacyRules() {
+		if f.group.has(feature.RestartedCandidate) {
 			tried.TermEndSequence = f.record.Sequence
 		}
 		h.InVain = append(slices.DeleteFunc(h.InVain, f.group.hasLeft), tried)

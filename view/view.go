@@ -27,6 +27,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -139,7 +140,7 @@ func (v *View) Apply(r *journal.Record) Result {
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		v.setForgetAfter(d)
-		if v.rulesVersion > 1 {
+		if feature.LastingTransfers.In(v.rulesVersion) {
 			v.extendTransferDeadlines(v.lastProjectorRecord)
 			v.lastProjectorRecord = r.Sequence
 		}
@@ -181,7 +182,7 @@ func (v *View) Apply(r *journal.Record) Result {
 // noteProjectorRecord stores the sequence of a record if an acting instance has
 // written it.
 func (v *View) noteProjectorRecord(r *journal.Record) {
-	if v.rulesVersion > 1 && r.Event.Role() == journal.RoleProjector {
+	if feature.LastingTransfers.In(v.rulesVersion) && r.Event.Role() == journal.RoleProjector {
 		v.lastProjectorRecord = r.Sequence
 	}
 }
@@ -363,7 +364,7 @@ func (f *recordApplier) voidReason(d *journal.Decision) string {
 		return "its projector is not the one that took over last"
 	}
 
-	isInBatch := d.Seen != 0 && f.group.tracksChanges()
+	isInBatch := d.Seen != 0 && f.group.has(feature.Batches)
 	switch isOutdated := f.group.IsOutdated(f.component, d); {
 	case isOutdated && isInBatch && f.component != nil:
 		return "the component or one of its candidates has changed since it was decided"
@@ -440,7 +441,7 @@ func (f *recordApplier) isTransferObsolete(c *Component) bool {
 
 	// The transfer has expired. Keep it if no projector has acted since it was
 	// given, because the next takeover will extend its deadline.
-	awaitsTakeover := !g.usesLegacyRules() && c.Handover.Transfer.Sequence > f.view.lastProjectorRecord
+	awaitsTakeover := g.has(feature.LastingTransfers) && c.Handover.Transfer.Sequence > f.view.lastProjectorRecord
 	return !awaitsTakeover
 }
 
@@ -461,7 +462,7 @@ func (v *View) isRepeatedEvent(f *recordApplier) bool {
 	g, e := f.group, &f.record.Event
 	id := e.MessageID()
 	remembered := id
-	if g.tracksChanges() && e.Principal() != "" {
+	if g.has(feature.IDsPerPrincipal) && e.Principal() != "" {
 		remembered += "\n" + e.Principal()
 	}
 	if slices.ContainsFunc(g.Recent, func(recent string) bool {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -98,7 +99,7 @@ func (d *decider) yieldIfUnhealthy() {
 // only if journald has to take the lock away, because that leaves the component
 // without a leader for the duration of a lease.
 func (d *decider) mayReplaceLeaderElectedUnfit() bool {
-	if d.group.Paused && !d.group.usesLegacyRules() {
+	if d.group.Paused && d.group.has(feature.PauseStopsYields) {
 		return false
 	}
 	return !d.group.YieldsByLockSeizure(d.component) || d.isYieldAllowed()
@@ -236,7 +237,7 @@ func (d *decider) clearYieldBlockedAlert() {
 // pause of the group prevents it.
 func (d *decider) isYieldPreventedByPause() bool {
 	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
-	return !d.group.usesLegacyRules() && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
+	return d.group.has(feature.PauseStopsYields) && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
 		d.bestSuccessor() != ""
 }
 

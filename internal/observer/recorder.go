@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/journal"
@@ -128,13 +129,13 @@ func (r *Recorder) continuesTerm(e *Election, last *electionState, holder, sessi
 // lock. Until then the store's id for it was its name.
 func (r *Recorder) isRenamed(e *Election, last *electionState) bool {
 	return e.Leader != nil && last.matchesReport(e) && e.Leader.Candidate != last.candidate &&
-		strings.HasPrefix(e.Leader.Session, last.candidate+"-") && r.hasRules3()
+		strings.HasPrefix(e.Leader.Session, last.candidate+"-") && r.hasNotes()
 }
 
-// hasRules3 reports whether the journal's rules know notes on single components.
+// hasNotes reports whether the journal's rules know notes on single components.
 // They don't while an older instance runs.
-func (r *Recorder) hasRules3() (has bool) {
-	r.journal.Read(func(v *view.View) { has = v.Rules() >= 3 })
+func (r *Recorder) hasNotes() (has bool) {
+	r.journal.Read(func(v *view.View) { has = feature.ObserverNotes.In(v.Rules()) })
 	return has
 }
 

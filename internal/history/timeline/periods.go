@@ -6,6 +6,7 @@ import (
 	"time"
 	"unique"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
@@ -88,7 +89,7 @@ func (x *Index) endPeriod(l *lane, since journalPoint, until time.Time) period {
 
 // datesWork reports whether the view knows when leaders began and stopped to
 // work, which it does from version 3 of the rules on.
-func (x *Index) datesWork() bool { return x.rules >= 3 }
+func (x *Index) datesWork() bool { return feature.Downtime.In(x.rules) }
 
 // occurredAt returns the time of the change that a record reports for a component.
 func (x *Index) occurredAt(r *journal.Record, result view.Result, c *view.Component) time.Time {

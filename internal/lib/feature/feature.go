@@ -1,0 +1,42 @@
+// Package feature names what each version of the decision rules has added.
+//
+// Records keep the meaning of the rules that they were written under, so code asks
+// whether those rules have a feature. This table is the only place that knows versions.
+package feature
+
+// Feature is a part of the rules. Its value is the first version that has it.
+type Feature int
+
+// In reports whether a version of the rules has the feature. Takeovers of the first
+// release state no version, so it may be 0.
+func (f Feature) In(rules int) bool { return rules >= int(f) }
+
+// The features. The names of rules are those of docs/decisions.md.
+const (
+	GuardedSystems     Feature = 2 // their entries are never written, and their terms end when they stop
+	ObservedElections  Feature = 2 // an observer's leaders, locks, times and interruptions count
+	ForeignEntries     Feature = 2 // an entry that journald did not write is no drift
+	SharedCandidates   Feature = 2 // a component that nobody has joined for has those of its leader
+	LockHandover       Feature = 2 // rule LockHandover
+	LastingTransfers   Feature = 2 // they outlast a takeover, need no health checks, and replace an ignored yield
+	PauseStopsYields   Feature = 2 // also those of rule UnfitGrant
+	LastRenewal        Feature = 2 // the revoke of an expired lease states it, and NoLeader counts from it
+	RestartedCandidate Feature = 2 // it counts as the former holder, ends its overlaps, and may confirm anew
+	CautiousSilence    Feature = 2 // silence sheds no failed check, and neither a leave nor common silence is a leader's
+
+	Downtime       Feature = 3 // rules Downtime and ReportedTime: changes are dated by the work, not by their records
+	ElectionEnd    Feature = 3 // rules ElectionEnd and LockAbandoned
+	ObserverNotes  Feature = 3 // rules FirstLook and UnknownLeader
+	OneHolding     Feature = 3 // rule OneHolding
+	Follows        Feature = 3 // a grant that follows the open session is no overlap
+	SteeredElector Feature = 3 // rules StandBack and ExcludedGrant, and a yield's successor outlasts a revoke
+
+	Batches         Feature = 4 // rule Batches
+	Balance         Feature = 4 // rule Balance
+	IDsPerPrincipal Feature = 4 // rule RepeatedEvent tells principals apart
+
+	Schedules        Feature = 5 // rule Schedule
+	Forgetting       Feature = 5 // rule Forget
+	ManagedOnRequest Feature = 5 // rule ManagedOnRequest
+	Causes           Feature = 5 // rule Cause
+)
