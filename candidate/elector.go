@@ -39,13 +39,11 @@ type Leadership struct {
 	// was deleted and created again.
 	//
 	// With the Lock, the journal can order the reports of two leaders that
-	// arrive in the wrong order, for example after an outage. Without it,
-	// clients may see a former leader for some seconds, until the current
-	// one reports again.
+	// arrive in the wrong order, for example after an outage. Without it, it
+	// goes by Follows and by the candidates' clocks.
 	//
 	// If the revisions start again at a lower number, as after a restore of
-	// etcd, the Lock needs another Kind. Otherwise the journal rejects the
-	// grants until the revisions are higher than the old ones.
+	// etcd, the journal accepts the candidate's second report of its term.
 	Lock *journal.Lock
 
 	// Follows is the session of the previous leader. An elector that doesn't know
@@ -205,8 +203,8 @@ func (t *termRun) waitUntilClosed(session string) {
 	}
 }
 
-// newSession gives the term a new session, because the journal never opens a
-// closed session again.
+// newSession gives the term a new session, because the journal never opens one
+// again that was revoked or followed.
 func (t *termRun) newSession(previous string) string {
 	session := uuid.NewString()
 

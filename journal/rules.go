@@ -367,6 +367,7 @@ func (d *Decision) validate(c *checker) {
 	}
 	c.positive("projector", d.Projector)
 	c.safeInteger("basis", d.Basis)
+	c.safeInteger("ahead", d.Ahead)
 	c.safeInteger("seen", d.Seen)
 	c.listLength("cause", len(d.Cause))
 	for i, n := range d.Cause {

@@ -155,6 +155,9 @@ func (s *scanner) stringMap() map[string]string {
 func (s *scanner) decision() (d Decision) {
 	d.Projector = s.number(`,"projector":`)
 	d.Basis = s.number(`,"basis":`)
+	if s.has(`,"ahead":`) {
+		d.Ahead = s.number(`,"ahead":`)
+	}
 	if s.has(`,"seen":`) {
 		d.Seen = s.number(`,"seen":`)
 	}

@@ -35,7 +35,7 @@ type Leave struct {
 }
 
 // Grant records that the elector gave leadership to a candidate. It opens a
-// term.
+// term, unless a newer one is known: by Lock, else by Follows, else by the events' times.
 type Grant struct {
 	Candidate string `json:"candidate"`
 	Session   string `json:"session"`

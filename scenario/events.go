@@ -30,10 +30,12 @@ func (w *world) appendStep(s step) error {
 		return errors.New("its value is not a map of fields")
 	}
 
-	// These two arguments describe the envelope of the event, not its data.
+	// These arguments describe the envelope of the event, not its data.
 	component := takeField(args, "component")
 	observed, isObserved := args["observed"]
+	late, isLate := args["late"]
 	delete(args, "observed")
+	delete(args, "late")
 
 	if err := w.fillDefaults(s.verb, component, args); err != nil {
 		return err
@@ -48,6 +50,11 @@ func (w *world) appendStep(s step) error {
 	}
 
 	event := w.event(sourceOf(data), component, data)
+	if isLate {
+		if event.Time, err = w.timeAgo(late); err != nil {
+			return fmt.Errorf("late: %w", err)
+		}
+	}
 	if isObserved {
 		event.Source = "observer/test"
 		if event.Time, err = w.timeAgo(observed); err != nil {

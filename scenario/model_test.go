@@ -102,12 +102,13 @@ func TestScenariosFollowTheRules(t *testing.T) {
 }
 
 // isModeled reports whether the model covers a scenario. It knows no observed
-// systems, repeated events and frozen instances.
+// systems, late or repeated events and frozen instances.
 func isModeled(s *Scenario) bool {
 	observes := slices.ContainsFunc(s.targets(), func(t journal.Target) bool { return t.Observe || t.Guarded })
 	return !observes && !slices.ContainsFunc(s.steps, func(step step) bool {
 		isObserved := bytes.Contains(step.value, []byte(`"observer":`)) || bytes.Contains(step.value, []byte(`"observed":`))
-		return isObserved || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
+		isLate := bytes.Contains(step.value, []byte(`"late":`))
+		return isObserved || isLate || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
 	})
 }
 
@@ -168,7 +169,7 @@ func (c *comparison) record(r *journal.Record) {
 		return
 	}
 	c.model.Tick(r.Time)
-	if what := decisionOf(r); what != "" && !strings.HasSuffix(what, "NoLeader") {
+	if what := decisionOf(r); what != "" {
 		parts := []string{what}
 		if names, ok := strings.CutPrefix(what, "forget "); ok {
 			parts = strings.Split("forget "+strings.ReplaceAll(names, " ", ",forget "), ",")
@@ -192,8 +193,7 @@ func (c *comparison) states(when string) {
 	}
 }
 
-// rest checks that no decision is overdue. Rule NoLeader depends on the time at
-// which an instance finds a lease expired: the model knows it to a lease or two.
+// rest checks that no decision is overdue.
 func (c *comparison) rest() error {
 	c.model.Tick(c.world.now)
 	due := c.model.Due()
@@ -203,18 +203,12 @@ func (c *comparison) rest() error {
 		}
 	}
 	for _, what := range due {
-		if c.world.scenario.ForgetAfter != 0 && strings.HasSuffix(what, "NoLeader") {
-			continue // when all candidates leave after a lapse, the model takes that for an orderly end
-		}
 		since, ok := c.overdue[what]
 		if !ok {
 			c.overdue[what] = c.world.now
 			continue
 		}
 		var within time.Duration
-		if strings.HasSuffix(what, "NoLeader") {
-			within = 2 * time.Duration(c.world.lease().Duration)
-		}
 		if strings.HasPrefix(what, "forget ") {
 			within = time.Duration(c.world.scenario.ForgetAfter) / 7
 		}

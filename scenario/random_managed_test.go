@@ -224,8 +224,20 @@ func (g *electorate) grant(component string) {
 		return
 	}
 	name, _ := g.candidate()
+	if g.sessions > 0 && g.pick("again", "no", "no", "no", "yes") == "yes" { // or after its confirm, or its successor's grant
+		n := rapid.IntRange(1, g.sessions).Draw(g.t, "session")
+		g.line("grant: {component: %s, candidate: %s, session: S%d%s}", component, name, n, predecessorOf(n))
+	}
 	g.sessions++
-	g.line("grant: {component: %s, candidate: %s, session: S%d}", component, name, g.sessions)
+	g.line("grant: {component: %s, candidate: %s, session: S%d%s}", component, name, g.sessions, predecessorOf(g.sessions))
+}
+
+// predecessorOf lets every third session name the one before it.
+func predecessorOf(session int) string {
+	if session%3 != 0 {
+		return ""
+	}
+	return fmt.Sprint(", follows: S", session-1)
 }
 
 // projector has something happen to an instance, if one is there for it to

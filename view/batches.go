@@ -161,7 +161,7 @@ func (g *Group) electabilityOf(k *Candidate, now time.Time) (e electability) {
 // other components. Of many such decisions only the first does.
 func (g *Group) changesHolder(p *Proposal, now time.Time) bool {
 	revoke, isRevoke := p.Data[0].(*journal.Revoke)
-	if !isRevoke {
+	if !isRevoke || p.isRelayed {
 		return false
 	}
 	t := g.Components[p.Component].Term
@@ -189,6 +189,8 @@ func (f *recordApplier) changeHolder(k *Candidate, change func() bool) {
 // the group itself if c is nil (rule StaleDecision).
 func (g *Group) IsOutdated(c *Component, d *journal.Decision) bool {
 	switch {
+	case d.Seen == 0 && g.Released != nil:
+		return d.Basis+d.Ahead != g.Version
 	case d.Seen == 0 || !g.has(feature.Batches):
 		return d.Basis != g.Version
 	case c == nil:

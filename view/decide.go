@@ -30,6 +30,10 @@ type Proposal struct {
 	Cause     []uint64       // sequences of the records that led to the decision
 	Data      []journal.Data // the events, which must be stored in one atomic batch
 
+	// These two are for released clients, see [journal.Decision].
+	ahead     uint64
+	isRelayed bool
+
 	// repeatedYieldTransferSequence is set only for a yield that replaces an
 	// earlier one. It is the sequence of the operator's transfer that asked for
 	// it.
@@ -166,6 +170,7 @@ type decider struct {
 	// until a rule has decided.
 	decidedEvents                 []journal.Data
 	causeSequences                []uint64
+	isRelayed                     bool
 	repeatedYieldTransferSequence uint64
 
 	// nextEvaluation is the next time at which the rules may give another
@@ -177,6 +182,8 @@ func (d *decider) proposal() *Proposal {
 	p := &Proposal{
 		Group:                         d.group.Name,
 		Basis:                         d.group.Version,
+		ahead:                         d.group.versionsAhead(),
+		isRelayed:                     d.isRelayed,
 		Cause:                         d.causeSequences,
 		Data:                          d.decidedEvents,
 		repeatedYieldTransferSequence: d.repeatedYieldTransferSequence,
@@ -264,6 +271,9 @@ func componentRules(version int) []func(*decider) {
 	}
 	if feature.Forgetting.In(version) {
 		rules = append(rules, (*decider).forgetComponent)
+	}
+	if feature.TermOrder.In(version) {
+		rules = append(rules, (*decider).endOvertakenTerm, (*decider).relayYield)
 	}
 	return rules
 }
@@ -460,13 +470,19 @@ func (d *decider) updateOverlappingTermsAlert() {
 			if d.mayFindLapse(o.Since) {
 				return
 			}
-			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string {
-				return "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
-			})
+			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, o.describe)
 			return
 		}
 	}
 	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
+}
+
+func (o Overlap) describe() string {
+	text := "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
+	if o.IsGuess {
+		text += "; the order of their terms was not known"
+	}
+	return text
 }
 
 // mayFindLapse reports whether an observer may be about to show that a holder which was
@@ -638,9 +654,9 @@ func (d *decider) reevaluateAt(at time.Time) {
 func (p *Proposal) Events(source string, projector uint64, at time.Time) []journal.Event {
 	events := make([]journal.Event, 0, len(p.Data))
 	for i, data := range p.Data {
-		d := journal.Decision{Projector: projector, Basis: p.Basis + uint64(i), Cause: p.Cause}
+		d := journal.Decision{Projector: projector, Basis: p.Basis - p.ahead + uint64(i), Ahead: p.ahead, Relayed: p.isRelayed, Cause: p.Cause}
 		if p.Seen != 0 {
-			d.Basis, d.Seen = 0, p.Seen
+			d.Basis, d.Ahead, d.Seen = 0, 0, p.Seen
 		}
 		discriminator := attachDecisionToEvent(data, d)
 		events = append(events, journal.Event{
@@ -716,7 +732,7 @@ func (p *Proposal) eventID(kind, discriminator string, d journal.Decision) strin
 		discriminator = fmt.Sprintf("%s\x00seen %d", discriminator, d.Seen)
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%d\x00%d", kind, p.Group,
-		p.Component, discriminator, d.Basis, d.Projector))
+		p.Component, discriminator, d.Basis+d.Ahead, d.Projector))
 	return kind + "-" + hex.EncodeToString(sum[:16])
 }
 

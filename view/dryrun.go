@@ -7,9 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -99,15 +96,9 @@ func (v *View) copyGroup(group string) (*View, error) {
 		return sandbox, nil
 	}
 
-	// Make a deep copy in the way a snapshot would: through JSON, after which
-	// the derived fields have to be rebuilt.
-	text, err := json.Marshal(g, jsontext.AllowInvalidUTF8(true))
+	g, err := g.clone()
 	if err != nil {
-		return nil, fmt.Errorf("write the state of group %s: %w", group, err)
-	}
-	g = &Group{rulesVersion: v.rulesVersion}
-	if err := json.Unmarshal(text, g, jsontext.AllowInvalidUTF8(true)); err != nil {
-		return nil, fmt.Errorf("read the state of group %s: %w", group, err)
+		return nil, err
 	}
 	g.rebuildIndex()
 	sandbox.groups[group] = g

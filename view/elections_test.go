@@ -22,6 +22,9 @@ func TestDecisionsAreSafe(t *testing.T) {
 		for range g.length(150) {
 			g.step()
 			for _, p := range g.view.Decide(g.now, g.live, neverBusy) {
+				if p.IsRelayed() {
+					continue
+				}
 				g.requireSafe(&p)
 			}
 		}

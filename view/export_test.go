@@ -122,3 +122,6 @@ func (v *View) Queued() []string {
 	slices.Sort(all)
 	return all
 }
+
+// IsRelayed reports whether the decision is only for released clients.
+func (p *Proposal) IsRelayed() bool { return p.isRelayed }

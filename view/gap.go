@@ -42,6 +42,10 @@ type TermNotes struct {
 	Continues uint64 `json:"continues,omitzero"`
 	// Follows is that of the term's [journal.Grant].
 	Follows string `json:"follows,omitzero"`
+	// EarlyConfirm is the sequence of a confirmation that took effect with the grant.
+	EarlyConfirm uint64 `json:"earlyConfirm,omitzero"`
+	// OvertakenBy is the sequence of a refused grant that shows the term to be over.
+	OvertakenBy uint64 `json:"overtakenBy,omitzero"`
 	// Exclusion is the sequence of an exclusion that the elector has not heeded.
 	Exclusion uint64 `json:"exclusion,omitzero"`
 	// IsLastResort is set if it has won after the alert NoLeader, since no other did.

@@ -52,8 +52,8 @@ type groupHashCache struct {
 //
 // The hash is the SHA-256 of two parts: the JSON of the snapshot without
 // sequence, time, acted, parked and groups, and the hash of each group, by name. The
-// hash of a group is the SHA-256 of its JSON without components, followed by
-// the SHA-256 of each component's JSON, by name.
+// hash of a group is the SHA-256 of its JSON without components and released, followed by
+// the SHA-256 of each component's JSON, by name, and the hash of Group.Released if it has one.
 //
 // Only those parts are hashed that have changed since the last call.
 func (v *View) Hash() string {
@@ -140,12 +140,18 @@ func (g *Group) updateCachedHash(sum hash.Hash) {
 		c.isCachedHashValid = true
 	}
 
+	if g.Released != nil {
+		g.Released.updateCachedHash(sum)
+	}
 	withoutComponents := *g
-	withoutComponents.Components = nil
+	withoutComponents.Components, withoutComponents.Released = nil, nil
 	sum.Reset()
 	hashJSON(sum, &withoutComponents)
 	for i := range d.componentHashes {
 		sum.Write(d.componentHashes[i][:])
+	}
+	if g.Released != nil {
+		sum.Write(g.Released.hashCache.sum[:])
 	}
 	sum.Sum(d.sum[:0])
 	d.valid = true

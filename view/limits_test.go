@@ -64,6 +64,16 @@ func TestMemoryLimits(t *testing.T) {
 				return max(len(c.Terms), len(c.Anomalies), len(c.Handover.Stopping), len(c.Handover.Overlaps), len(c.Sessions))
 			}, 256,
 		},
+		"claims that stay in doubt": {
+			func(f *testJournal, i int) { f.publish("rest", &journal.Grant{Candidate: "k", Session: name(i)}) },
+			func(f *testJournal) int { return len(f.component("rest").Evidence.Claims) }, 64,
+		},
+		"early confirmations of unknown components": {
+			func(f *testJournal, i int) {
+				f.publish(name(i), &journal.Confirm{Candidate: "k", Session: "S1", Address: "a", Attempt: 1})
+			},
+			func(f *testJournal) int { return len(f.view.Group("g").Early) }, 1024,
+		},
 		"kinds of lock": {
 			func(f *testJournal, i int) {
 				lock := &journal.Lock{Kind: name(i), Revision: 1}

@@ -84,6 +84,8 @@ type Candidate struct {
 	// NATS. Otherwise LeftAt has the time of its leave.
 	KnowsBatches bool      `json:"knowsBatches,omitzero"`
 	LeftAt       time.Time `json:"leftAt,omitzero"`
+	// KnowsTermOrder is set if its latest join has shown that it learns of the verdicts of rule TermOrder.
+	KnowsTermOrder bool `json:"knowsTermOrder,omitzero"`
 
 	Used timestamp `json:"used,omitzero"` // like that of a [Group]
 
@@ -213,6 +215,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	f.resumeTermsAfterLeave(k)
 	k.Left, k.LeftAt = 0, time.Time{}
 	k.KnowsBatches = f.group.has(feature.Batches) && f.record.Event.FollowsNewRules()
+	k.KnowsTermOrder = f.group.has(feature.TermOrder) && senderKnows(&f.record.Event, feature.TermOrder)
 	if f.group.Batched && !k.KnowsBatches {
 		f.addAnomaly(&f.group.Anomalies, "old-client", k.Name+" has joined directly through NATS; "+
 			"if it is a Go client or agent of 0.1.0 or older, it learns of no grant until it is restarted or upgraded")

@@ -152,6 +152,7 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c, old := f.component, *f.component.Term
 	before, leaderlessSince := c.handoverState(), c.LeaderlessSince
+	c.markOver(old.Session)
 	f.supersedeTerm(d.Candidate, originGuardedTarget)
 	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}
 	if d.Session == old.Session {
@@ -161,6 +162,11 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c.Terms, c.LeaderlessSince = c.Terms[:len(c.Terms)-1], leaderlessSince
 
 	f.openTerm(d.Candidate, d.Session)
+	if d.Session == old.Session && f.group.has(feature.RenamedHolder) {
+		// Otherwise a repeated release or confirm of the session would be news.
+		c.markFormerLeaderStopped(old.Session)
+		c.Term.Attempts = slices.DeleteFunc(slices.Clone(old.Attempts), func(a lastConfirmAttempt) bool { return a.Candidate == d.Candidate })
+	}
 	c.Term.Since, c.Term.Began = old.Since, timestampOf(old.Since)
 	if c.Term.notes().Exclusion != 0 && old.notes().Exclusion == 0 && old.Candidate == d.Candidate {
 		c.Term.Notes.Exclusion = 0 // the holding began before the exclusion, or by force

@@ -75,6 +75,11 @@ func TestLastingIntent(t *testing.T) {
 			case *journal.Confirm:
 				require.Equal(t, d.Session, c.Leader().Session)
 				require.Equal(t, d.Session, c.Term.Session)
+			case *journal.Grant:
+				terms, _ := c.TermHistory()
+				require.Less(t, terms[0].Intent, r.Sequence, "an earlier record has the address")
+				require.Contains(t, string(g.records[terms[0].Intent-1].Raw), c.Leader().Address)
+				require.Equal(t, []string{d.Session, d.Candidate}, []string{c.Leader().Session, c.Leader().Candidate})
 			case *journal.Watch:
 				require.Equal(t, policy.Backend, rules.Authority)
 				require.True(t, result.Group.TargetSpec(d.Target).Guarded)
@@ -112,20 +117,30 @@ func TestDeterministicView(t *testing.T) {
 	})
 }
 
-// TestReleasedClientsAgree folds a journal as well by version 2 of the rules, as
-// a released client over NATS does with any later version. Its group has no batches.
+// applyByRules applies a record as a program does that knows no newer version of the rules.
+func applyByRules(v *view.View, rules int, r journal.Record) view.Result {
+	if d, ok := r.Event.Data.(*journal.Takeover); ok {
+		r.Event.Data = &journal.Takeover{Instance: d.Instance, Rules: min(d.Rules, rules)}
+	}
+	return v.Apply(&r)
+}
+
+// TestReleasedClientsAgree folds a journal as well by older rules, as a released client over
+// NATS does. Its group has no batches. Once the verdicts differ, rule ReleasedFold must know its version.
 func TestReleasedClientsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		current, released := view.New(), view.New()
+		current, released, previous := view.New(), view.New(), view.New()
 		for _, r := range newGeneratorWith(t, false).journal() {
-			result := current.Apply(&r)
-			if d, ok := r.Event.Data.(*journal.Takeover); ok {
-				r.Event.Data = &journal.Takeover{Instance: d.Instance, Rules: min(d.Rules, 2)}
-			}
-			old := released.Apply(&r)
-			if _, ok := r.Event.Data.(*journal.Grant); ok && old.Verdict == view.Duplicate && result.Verdict == view.Applied {
+			result, old, last := current.Apply(&r), applyByRules(released, 2, r), applyByRules(previous, 5, r)
+			if _, ok := r.Event.Data.(*journal.Grant); ok && old.Verdict == view.Duplicate && last.Verdict == view.Applied {
 				require.True(t, old.Component.FromObserver(), "ADR 28 has one exception: a service names the holder of an observed session")
 				return
+			}
+			if g := result.Group; g != nil && g.Released != nil {
+				require.Equal(t, old.Group.Version, g.Released.Version)
+				require.Equal(t, last.Group.Version, g.Released.Version)
+				require.GreaterOrEqual(t, g.Version, g.Released.Version)
+				continue
 			}
 			require.Equal(t, old.Verdict == view.Applied, result.Verdict == view.Applied, "record %d", r.Sequence)
 			if result.Group == nil {
@@ -193,10 +208,16 @@ func TestLateRedelivery(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t)
 		g.fixed, g.redelivered = true, false
+		if g.rules != view.Rules { // older rules keep their exception, which stories/order.txt shows
+			g.takeover()
+		}
 		verdicts := map[uint64]view.Verdict{}
 		for range g.length(100) {
 			r, result := g.step()
 			verdicts[r.Sequence] = result.Verdict
+		}
+		for _, group := range g.view.Groups() {
+			group.Released = nil // it follows those older rules
 		}
 		dropExpiredOrders(g.view)
 		want := stateOf(t, g.view)
@@ -286,6 +307,9 @@ func TestYieldCause(t *testing.T) {
 		for range g.length(150) {
 			g.step()
 			for _, p := range g.view.Decide(g.now, g.live, neverBusy) {
+				if p.IsRelayed() {
+					continue
+				}
 				switch p.Data[0].(type) {
 				case *journal.Yield, *journal.Hold:
 					require.True(t, slices.ContainsFunc(p.Cause, func(sequence uint64) bool {
@@ -339,7 +363,7 @@ func (g *generator) decideAll() {
 		for _, p := range all {
 			for _, e := range p.Events("projector/p", current, g.now) {
 				_, result := g.add(e)
-				require.Equal(g.t, view.Applied, result.Verdict, "%+v", e.Data)
+				require.Equal(g.t, !p.IsRelayed(), result.Verdict == view.Applied, "%+v", e.Data)
 			}
 		}
 	}

@@ -20,7 +20,7 @@ func TestPureImports(t *testing.T) {
 	require.NoError(t, err)
 	allowed := []string{
 		"cmp", "container/heap", "crypto/sha256", "encoding/hex", "errors", "fmt", "hash", "io", "maps", "reflect", "slices", "strconv", "strings",
-		"sync", "time",
+		"hash/fnv", "sync", "time",
 		"github.com/go-json-experiment/json", "github.com/go-json-experiment/json/jsontext",
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",
 		"github.com/leadership-journal/journald/internal/lib/feature", "github.com/leadership-journal/journald/policy",

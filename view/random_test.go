@@ -28,7 +28,7 @@ type generator struct {
 	revisions   uint64   // last revision of a target
 	forgetAfter policy.Duration
 	live        view.Liveness
-	fixed       bool // no changes of policy and targets, and no gaps
+	fixed       bool // no changes of rules, policy and targets, and no gaps
 	redelivered bool // repeat some records
 	batches     bool // the groups decide in batches, and some are balanced
 }
@@ -164,7 +164,7 @@ func (g *generator) takeover() {
 
 // newTakeover mostly keeps the version of the rules.
 func (g *generator) newTakeover() *journal.Takeover {
-	if g.batches {
+	if g.batches || g.fixed {
 		g.rules = view.Rules
 	} else if g.rules == 0 || g.chance("other rules", 20) {
 		g.rules = view.Rules - g.below("rules", view.Rules)

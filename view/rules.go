@@ -17,11 +17,11 @@ import (
 // Package feature has the table of what each version has added. Version 1 is called
 // the legacy rules.
 //
-// Released clients over NATS fold their group themselves, by version 2. So a
-// later version may decide differently and keep more facts. But until a group's
-// first batch it must give each record the same effect on the group's version and
-// on the standing of the candidates, which TestReleasedClientsAgree checks.
-const Rules = 5
+// Released clients over NATS fold their group themselves, by the rules that they
+// know. A later version may decide differently and keep more facts. But before it gives a
+// record another effect on the group's version or on the standing of a candidate, it must
+// call departFromReleasedRules, which TestReleasedClientsAgree checks.
+const Rules = 6
 
 // has reports whether the current part of the journal was written under rules with a feature.
 func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }
@@ -34,6 +34,7 @@ func (v *View) setRulesVersion(version int) {
 	if version == v.rulesVersion {
 		return
 	}
+	beginsTermOrder := feature.TermOrder.In(version) && !feature.TermOrder.In(v.rulesVersion)
 	v.rulesVersion = version
 	v.stateVersion = max(v.stateVersion, min(oldestSnapshotVersion+version-1, Version))
 
@@ -45,6 +46,9 @@ func (v *View) setRulesVersion(version int) {
 		for _, c := range g.Components {
 			c.isCachedHashValid = false
 			c.updateLeaderless(g, v.time)
+			if beginsTermOrder {
+				g.assumeClaim(c)
+			}
 		}
 		v.RequeueGroup(g.Name)
 	}

@@ -105,6 +105,8 @@ func (t *Term) asEndedSession(c *Component, ended uint64) Session {
 	}
 	if s.Intent < t.Epoch { // this record belongs to an earlier term
 		s.Intent = 0
+	} else if s.Intent == t.Epoch {
+		s.Intent = cmp.Or(t.notes().EarlyConfirm, s.Intent)
 	}
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/policy"
 )
@@ -31,10 +32,10 @@ type snapshot struct {
 // can't read the state. Snapshots and hashes of another version can't be used.
 //
 // A view has the version that belongs to the newest [Rules] in its journal. So
-// a journal from before version 10 still has one from 6 to 9, with the same state
+// a journal from before version 11 still has one from 6 to 10, with the same state
 // and hash.
 const (
-	Version               = 10
+	Version               = 11
 	oldestSnapshotVersion = 6 // the oldest version that this program can read
 )
 
@@ -99,20 +100,44 @@ func Restore(r io.Reader) (*View, error) {
 		lastProjectorRecord: s.LastProjectorRecord,
 	}
 
-	// Rebuild the derived state. Queuing every group makes the next Decide
-	// evaluate all rules, which also sets their timers again.
 	for name, g := range v.groups {
 		if err := g.validate(name); err != nil {
 			return nil, fmt.Errorf("read a snapshot of the view: group %q: %w", name, err)
 		}
-		g.rulesVersion, g.forgetAfter = s.RulesVersion, v.forgetAfter
-		g.rebuildIndex()
-		for _, c := range g.Components {
-			if c.handoverState().Transfer != nil {
-				v.addPendingTransfer(g, c)
-			}
-		}
-		v.RequeueGroup(name)
+		v.adoptGroup(g)
 	}
 	return v, nil
+}
+
+// adoptGroup adds a decoded group, and rebuilds its derived state. Queuing it makes
+// the next Decide evaluate all rules, which also sets their timers again.
+func (v *View) adoptGroup(g *Group) {
+	v.groups[g.Name] = g
+	g.rulesVersion, g.forgetAfter = v.rulesVersion, v.forgetAfter
+	g.rebuildIndex()
+	for _, c := range g.Components {
+		if c.handoverState().Transfer != nil {
+			v.addPendingTransfer(g, c)
+		}
+	}
+	if g.Released != nil {
+		v.openReleasedFold(g)
+	}
+	v.RequeueGroup(g.Name)
+}
+
+// clone returns a deep copy of a group, in the way of a snapshot. It lacks the derived
+// fields and the fold of released clients.
+func (g *Group) clone() (*Group, error) {
+	own := *g
+	own.Released = nil
+	text, err := json.Marshal(&own, jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return nil, fmt.Errorf("write the state of group %s: %w", g.Name, err)
+	}
+	copied := &Group{rulesVersion: g.rulesVersion}
+	if err := json.Unmarshal(text, copied, jsontext.AllowInvalidUTF8(true)); err != nil {
+		return nil, fmt.Errorf("read the state of group %s: %w", g.Name, err)
+	}
+	return copied, nil
 }

@@ -82,11 +82,19 @@ type Group struct {
 	// to an object that it shared with others must still pass that.
 	Fences map[string]uint64 `json:"fences,omitempty"`
 
+	// Early has the confirmations for components that have had no grant yet (rule EarlyConfirm).
+	Early map[string]*evidence `json:"early,omitempty"`
+
+	// Released is the group as released clients fold it, from the first record on
+	// that has another effect there (rule ReleasedFold). Otherwise it is nil.
+	Released *Group `json:"released,omitzero"`
+
 	// The group's unexported fields are indexes and caches. Snapshots leave
 	// them out, because they can be derived.
 
 	rulesVersion int           // the same as in the view
 	forgetAfter  time.Duration // likewise
+	releasedFold *View         // has Released as its only group
 	isForgotten  bool
 	index        termIndex
 	queue        groupQueue
@@ -125,6 +133,9 @@ type Component struct {
 	// old grants.
 	Locks   []journal.Lock     `json:"locks,omitempty"`
 	Targets map[string]*Target `json:"targets,omitempty"`
+	// Claim and Evidence order the terms that services report (rule TermOrder).
+	Claim    packedClaim `json:"claim,omitzero"`
+	Evidence *evidence   `json:"evidence,omitzero"`
 
 	// LeaderlessSince is the time since which the component has no leader,
 	// although it needs one (rule NoLeader). Otherwise it is zero. It is
@@ -340,6 +351,8 @@ type Stopping struct {
 type Overlap struct {
 	Session string    `json:"session"` // session id of the old term
 	Since   time.Time `json:"since"`   // time at which the next term was granted
+	// IsGuess is set if only times or the order of arrival have made it the old term.
+	IsGuess bool `json:"guess,omitzero"`
 }
 
 // Transfer is an operator's order to move leadership to another candidate.
@@ -545,7 +558,8 @@ func (g *Group) TargetSpec(name string) *journal.Target {
 func (g *Group) component(name string) *Component {
 	c := g.Components[name]
 	if c == nil {
-		c = &Component{Name: name}
+		c = &Component{Name: name, Evidence: g.Early[name]}
+		delete(g.Early, name)
 		g.Components[name] = c
 	}
 	return c

@@ -253,7 +253,9 @@ func (s *storyPlayer) append(e journal.Event) []string {
 	if e.ID == "" {
 		e.ID = fmt.Sprintf("id-%d", s.sequence)
 	}
-	e.Time = s.now
+	if e.Time.IsZero() {
+		e.Time = s.now
+	}
 	return s.apply(newRecord(s.t, s.sequence, s.now, e))
 }
 
@@ -438,6 +440,12 @@ func (w *wordReader) flag(word string) bool {
 // word left over is a mistake.
 func (s *storyPlayer) event(verb string, w *wordReader) journal.Event {
 	e := journal.Event{ID: w.option("id", ""), Source: w.option("by", "candidate/k"), Group: w.option("group", "g")}
+	late, err := time.ParseDuration(w.option("late", "0s"))
+	require.NoError(s.t, err)
+	e.Time = s.now.Add(-late)
+	if rules := w.option("rules", ""); rules != "" {
+		require.NoError(s.t, e.SetAttribute(journal.RulesAttribute, rules))
+	}
 	switch verb {
 	case "grant", "revoke", "confirm", "ready", "release", "withdraw", "retry":
 		e.Component = w.next()
@@ -460,7 +468,7 @@ func (s *storyPlayer) event(verb string, w *wordReader) journal.Event {
 func (s *storyPlayer) sessionEvent(verb string, w *wordReader) journal.Data {
 	switch verb {
 	case "grant":
-		d := &journal.Grant{Candidate: w.next(), Session: w.next()}
+		d := &journal.Grant{Candidate: w.next(), Session: w.next(), Follows: w.option("follows", "")}
 		if lock := w.count("lock", 0); lock != 0 {
 			d.Lock = &journal.Lock{Kind: "lease", Revision: lock}
 		}

@@ -46,31 +46,50 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 		return f.result(Stale, "it is so old that its session may be forgotten; check the sender's clock")
 	}
 
-	// The lock's revision is remembered even if the grant is rejected below.
-	older := c.recordLockRevision(d.Lock)
 	observed := f.group.has(feature.ObservedElections) && f.record.Event.Role() == journal.RoleObserver
+	if f.group.has(feature.TermOrder) && !observed && d.Decision == nil {
+		return f.applyReportedGrant(d)
+	}
+
+	// journald and its observers know the view, so their grants count in the order of
+	// arrival. The lock's revision is remembered even if the grant is rejected.
+	c.recordLockRevision(d.Lock)
 	switch {
 	case !observed && f.namesObservedHolder(d):
 	case c.Term != nil && c.Term.Session == d.Session:
-		return f.result(Duplicate, "the session is open already, held by "+c.Term.Candidate)
+		return f.rejectOpenSession()
 	case c.endedSession(d.Session) != nil:
-		return f.result(Stale, "the session has ended, or was refused")
-	case older:
-		c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
-		return f.result(Stale, fmt.Sprintf("lock revision %d is lower than one seen before: "+
+		return f.result(Stale, sessionIsOver)
+	case c.hasSeenHigherRevision(d.Lock):
+		return f.rejectSession(d, fmt.Sprintf("lock revision %d is lower than one seen before: "+
 			"somebody was granted it since, or its revisions began anew and it needs another kind",
 			d.Lock.Revision))
 	}
+	f.beginTerm(d, observed, f.originOf(d, observed))
+	return f.appliedResult()
+}
 
+func (f *recordApplier) rejectOpenSession() Result {
+	return f.result(Duplicate, "the session is open already, held by "+f.component.Term.Candidate)
+}
+
+// originOf tells whether a grant vouches for the end of the open term.
+func (f *recordApplier) originOf(d *journal.Grant, observed bool) termOrigin {
+	c := f.component
 	follows := c.Term != nil && (d.Follows == c.Term.Session || d.Follows == journal.AnySession)
-	switch {
-	case f.continuesHolding(d, observed):
+	if f.group.has(feature.Follows) && (follows || (c.FromObserver() && !observed)) { // or the observer lags
+		return originGuardedTarget
+	}
+	return originGrant
+}
+
+// beginTerm makes the term of a grant the open one.
+func (f *recordApplier) beginTerm(d *journal.Grant, observed bool, origin termOrigin) {
+	c := f.component
+	if f.continuesHolding(d, observed) {
 		f.renameTerm(d)
-	case f.group.has(feature.Follows) && (follows || (c.FromObserver() && !observed)): // or the observer lags
-		f.supersedeTerm(d.Candidate, originGuardedTarget)
-		f.openTerm(d.Candidate, d.Session)
-	default:
-		f.supersedeTerm(d.Candidate, originGrant)
+	} else {
+		f.supersedeTerm(d.Candidate, origin)
 		f.openTerm(d.Candidate, d.Session)
 	}
 	if f.group.has(feature.Follows) && d.Follows != "" {
@@ -83,7 +102,6 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 		f.markElectedByJournald()
 	}
 	f.cancelPushesOfErasedEntries()
-	return f.appliedResult()
 }
 
 // openTerm starts a term. Its epoch is the sequence of the current record.
@@ -171,16 +189,21 @@ const (
 	// in a target that it writes, in its lock or in a grant that names the old
 	// session. The terms do not overlap.
 	originGuardedTarget
+
+	// originGuess is a grant that nothing but its time or its arrival puts after the old term.
+	originGuess
 )
 
 // supersedeTerm ends the open term, if there is one, because the next one
 // begins without a revoke in between (rule Supersede).
 func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 	c, old := f.component, f.component.Term
+	f.view.unpackClaim(c)
 	if old == nil {
 		return
 	}
 	f.closeTerm()
+	c.keepConfirmOf(old)
 	if c.IsFromBackup() {
 		return // the report of its end may be among the lost records
 	}
@@ -200,13 +223,20 @@ func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 		return
 	}
 
-	h := c.mutableHandover()
-	overlap := Overlap{Session: old.Session, Since: f.view.time}
-	h.Overlaps = keepNewest(append(h.Overlaps, overlap), maxShortListLength)
-	f.group.index.addTermOverlap(old.Candidate, c)
+	f.noteOverlap(Overlap{Session: old.Session, Since: f.view.time, IsGuess: origin == originGuess}, old.Candidate)
 	f.addAnomaly(&c.Anomalies, "overlapping-terms",
 		fmt.Sprintf("%s was granted leadership while %s had not let go",
 			successor, old.Candidate), old.Epoch)
+}
+
+// noteOverlap records that a candidate may be working beside the holder of the newest term.
+func (f *recordApplier) noteOverlap(o Overlap, candidate string) {
+	if o.IsGuess {
+		f.component.endOverlap(o.Session) // each of its reports may be refused
+	}
+	h := f.component.mutableHandover()
+	h.Overlaps = keepNewest(append(h.Overlaps, o), maxShortListLength)
+	f.group.index.addTermOverlap(candidate, f.component)
 }
 
 // closeTerm ends the open term and its yield. A leader that was told to yield
@@ -295,6 +325,10 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 // rejectLateConfirm rejects a confirmation for a session that is not open.
 func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) Result {
 	s := f.component.endedSession(d.Session)
+	isKept := f.keepEarlyConfirm(d)
+	if s == nil && isKept {
+		return f.result(UnknownSession, "the session is not granted yet; the confirmation takes effect if its grant does")
+	}
 	if s == nil || !s.hadTerm() {
 		return f.result(UnknownSession, "the session was never granted")
 	}
@@ -405,6 +439,7 @@ func (f *recordApplier) requireOpenSession(session string) Result {
 // (rule Release).
 func (f *recordApplier) applyRelease(d *journal.Release) Result {
 	result := f.requireOpenSession(d.Session)
+	f.component.markOver(d.Session)
 	if result.Verdict != Applied {
 		// A late release still proves that a former leader has stopped.
 		f.component.markFormerLeaderStopped(d.Session)
@@ -441,6 +476,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
+	c.markOver(d.Session)
 	if c.Term == nil || c.Term.Session != d.Session {
 		// The revoke may have overtaken its grant. Remember the session, so
 		// that the grant is refused when it arrives.
@@ -548,6 +584,10 @@ func (c *Component) markFormerLeaderStopped(session string) {
 // has ended.
 func (c *Component) removeTermOverlap(session string) {
 	c.markFormerLeaderStopped(session)
+	c.endOverlap(session)
+}
+
+func (c *Component) endOverlap(session string) {
 	if h := c.Handover; h != nil {
 		h.Overlaps = slices.DeleteFunc(h.Overlaps, func(o Overlap) bool { return o.Session == session })
 	}
@@ -580,23 +620,6 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 		f.endElection()
 	}
 	return f.appliedResult()
-}
-
-// recordLockRevision keeps the highest revision of each kind of lock, and
-// reports whether an earlier grant had a higher one than this.
-func (c *Component) recordLockRevision(lock *journal.Lock) (older bool) {
-	if lock == nil {
-		return false
-	}
-	for i := range c.Locks {
-		if known := &c.Locks[i]; known.Kind == lock.Kind {
-			older = lock.Revision < known.Revision
-			known.Revision = max(known.Revision, lock.Revision)
-			return older
-		}
-	}
-	c.Locks = keepNewest(append(c.Locks, *lock), maxShortListLength)
-	return false
 }
 
 // timestampsToKeep returns the number of timestamps to keep for a rule that

@@ -41,6 +41,14 @@ func (g *Group) validate(name string) error {
 			return fmt.Errorf("component %q: %w", name, err)
 		}
 	}
+	for _, e := range g.Early {
+		if e == nil || len(e.Confirms) == 0 {
+			return errIncompleteSnapshot
+		}
+	}
+	if g.Released != nil {
+		return g.Released.validate(name)
+	}
 	return nil
 }
 

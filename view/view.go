@@ -92,6 +92,8 @@ type View struct {
 	queue   workQueue     // components and groups to which the rules must be applied
 	applier recordApplier // state for the current record, allocated only once
 	hashes  hashCache
+
+	spareEvidence *evidence // empty, and saves each grant its allocation
 }
 
 // New returns the view of an empty journal.
@@ -140,6 +142,7 @@ func (v *View) Apply(r *journal.Record) Result {
 		v.forgetObservedLocks()
 		v.setRulesVersion(d.Rules)
 		v.setForgetAfter(d)
+		v.takeOverReleasedFolds(*r)
 		if feature.LastingTransfers.In(v.rulesVersion) {
 			v.extendTransferDeadlines(v.lastProjectorRecord)
 			v.lastProjectorRecord = r.Sequence
@@ -154,11 +157,18 @@ func (v *View) Apply(r *journal.Record) Result {
 
 	f := v.newRecordApplier(r)
 	result := f.result(Duplicate, "the same event of the same source came before")
-	if !v.isRepeatedEvent(f) {
+	if f.group.has(feature.TermOrder) && f.isRelayed() {
+		result.Reason = "it repeats a decision for clients of 0.2.0 and older"
+	} else if !v.isRepeatedEvent(f) {
 		clock := f.dateRecord()
 		if result = v.dispatch(f); result.Verdict == Applied {
 			f.keepSenderClock(clock)
 		}
+	}
+	if f.group.Released != nil {
+		// What makes a decision void for a released client must do so here, or it would not be made again.
+		hasCountedThere := v.foldAsReleased(f.group, r)
+		f.raisesGroupVersion = f.raisesGroupVersion || hasCountedThere
 	}
 	// A void or repeated record doesn't prove that its writer is still acting.
 	if result.Verdict != Void && result.Verdict != Duplicate {
@@ -267,7 +277,7 @@ func (v *View) dispatch(f *recordApplier) Result {
 	case *journal.Release:
 		return f.applyRelease(d)
 	case *journal.Revoke:
-		return f.applyRevoke(d)
+		return f.applyRevoke(f.withOwnSession(d))
 	case *journal.Withdraw:
 		if journal.AsOrder(d) == nil {
 			return f.applyWithdraw(d)
@@ -400,6 +410,7 @@ func (f *recordApplier) finishRecord() {
 
 	if f.component != nil && f.createdComponent && f.component.isEmpty() {
 		delete(f.group.Components, f.component.Name)
+		f.group.keepEarlyEvidence(f.component)
 		f.component = nil
 	} else if f.component != nil {
 		f.affectedComponents = append(f.affectedComponents, f.component)

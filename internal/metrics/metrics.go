@@ -235,7 +235,7 @@ func (m *Metrics) forget(key componentKey) {
 // successful push of it. The caller must hold m.mu.
 func (m *Metrics) observePublishLag(r *journal.Record, result view.Result) {
 	switch d := r.Event.Data.(type) {
-	case *journal.Confirm, *journal.Withdraw, *journal.Watch:
+	case *journal.Grant, *journal.Confirm, *journal.Withdraw, *journal.Watch:
 		if c := result.Component; c == nil || c.Intent == nil || c.Intent.Sequence != r.Sequence {
 			return // the record did not change the leader info
 		}

@@ -222,7 +222,7 @@ func (dc *decisionChecker) projectorEpoch() uint64 {
 // reason: its wording may change between versions.
 func isSameDecision(want, got *journal.Event) bool {
 	if want.ID != got.ID || want.Group != got.Group || want.Component != got.Component ||
-		want.Data.Kind() != got.Data.Kind() {
+		want.Data.Kind() != got.Data.Kind() || isRelayed(want.Data) != isRelayed(got.Data) {
 		return false
 	}
 
@@ -258,6 +258,11 @@ func isSameDecision(want, got *journal.Event) bool {
 		return got.Data.(*journal.Include).Candidate == w.Candidate
 	}
 	return true // a resume has no other fields to compare
+}
+
+func isRelayed(data journal.Data) bool {
+	d := decisionOf(data)
+	return d != nil && d.Relayed
 }
 
 func isSameRevoke(want, got *journal.Revoke) bool {

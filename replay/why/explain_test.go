@@ -117,7 +117,7 @@ func explainCases() []explainCase {
 			"leader: jm-2 was elected at 2026-01-01T00:00:00Z, and has not confirmed its address yet.",
 			"previous: jm-1 was replaced at 2026-01-01T00:00:00Z: it had not reported that it stopped.",
 			"shown: Clients still get the address of jm-1, jm-1:1, until the next leader confirms its own.",
-			"alert: The alert OverlappingTerms has been firing since 2026-01-01T00:00:00Z: a leader was replaced without having stepped down, so two may be working (session S1).",
+			"alert: The alert OverlappingTerms has been firing since 2026-01-01T00:00:00Z: a leader was replaced without having stepped down, so two may be working (session S1); the order of their terms was not known.",
 		}},
 		{"nobody fit", withLeader + `  - exclude: {candidate: jm-2, actor: bob, reason: flaky memory}
 ` + failingRuns, "", []string{

@@ -43,7 +43,10 @@ func (t *translator) eventArguments(r *journal.Record) (value yamlMap, ok bool) 
 		if d.Lock != nil {
 			o = o.append("lock", yamlMap{{"kind", d.Lock.Kind}, {"revision", d.Lock.Revision}})
 		}
-		return o, true
+		if d.Decision == nil && r.Event.Role() != journal.RoleObserver && !r.Event.Time.IsZero() && r.Time.Sub(r.Event.Time) > time.Second {
+			o = o.append("late", ageText(r, r.Event.Time))
+		}
+		return o.addIfSet("follows", d.Follows), true
 	case *journal.Confirm:
 		return t.confirmArguments(o, session, component, d), true
 	case *journal.Health:

@@ -3,8 +3,8 @@ source:
   - DefaultLeaderElectionServiceTest.testHasLeadershipWithLeadershipButNoGrantEventProcessed
   - fabric8io/kubernetes-client#7350
   - akkadotnet/Akka.Management#3402
-about: A process announces itself before its grant is in the journal. The announcement has no effect, then or
-  later; it must confirm again once the grant is there.
+about: A process announces itself before its grant is in the journal. The announcement has no effect
+  until the grant is there, and then needs no second attempt.
 policy: {election: external, authority: journal}
 targets: {cm: {}}
 steps:
@@ -15,12 +15,6 @@ steps:
       target:  {cm: {singleton: absent}}
       without:      [push]
   - grant:   {component: singleton, candidate: node-a, session: S1}
-  - expect:
-      verdict: applied
-      view:    {singleton: {phase: granted, candidate: node-a, session: S1, intent: none}}
-      target:  {cm: {singleton: absent}}
-      without:      [push]
-  - confirm: {component: singleton, session: S1, candidate: node-a, address: "akka.tcp://shop@node-a:4053", attempt: 2}
   - expect:
       verdict: applied
       view:

@@ -39,4 +39,7 @@ const (
 	Forgetting       Feature = 5 // rule Forget
 	ManagedOnRequest Feature = 5 // rule ManagedOnRequest
 	Causes           Feature = 5 // rule Cause
+
+	TermOrder     Feature = 6 // rules TermOrder, Correction, Overtaken, EarlyConfirm, ReleasedFold and Relay
+	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
 )

@@ -110,9 +110,15 @@ func (k *candidate) isHolderOf(t *term) bool { return t.Candidate == k.name }
 // join adds a candidate to the group, or updates it (rule Join).
 func (m *Model) join(d *journal.Join) string {
 	k := m.candidate(d.Candidate)
-	switch {
-	case k.replacedIncarnations[d.Incarnation]:
+	if k.replacedIncarnations[d.Incarnation] {
 		return "stale"
+	}
+	for _, name := range d.Components {
+		if c := m.component(name); c.loss.isOrderly && !m.hasCandidate(c) {
+			c.loss.neededSince = m.now
+		}
+	}
+	switch {
 	case k.incarnation != d.Incarnation:
 		// This is a new process, so the state of the previous one is discarded.
 		if k.incarnation != "" {
@@ -182,7 +188,7 @@ func (m *Model) leave(d *journal.Leave) string {
 		delete(c.failedToConfirm, p)
 		if t := c.term; t != nil && t.Process == p {
 			t.released = t.released || m.isManaged()
-			t.hasLetGo = !m.hasLeaseExpired(t) || c.alerts["NoLeader"] <= c.epoch()
+			c.loss.isOrderly = !c.loss.isLapse
 		}
 	}
 	return "applied"

@@ -46,10 +46,13 @@ func (m *Model) groupDecisions() (due []string) {
 
 // termDecisions returns the grants, yields and revokes that are due.
 func (m *Model) termDecisions(c *component) (due []string) {
-	if m.paused {
-		return nil
-	}
 	t := c.term
+	if t != nil && t.isOvertaken && !m.isManaged() {
+		due = append(due, "revoke "+t.session)
+	}
+	if m.paused {
+		return due
+	}
 	if t == nil {
 		return m.grantDecisions(c)
 	}
@@ -181,19 +184,6 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 	want["SoleUnhealthy"] = t.electedWhileFailing
 	want["LeaderSilent"] = !holder.silentSince.IsZero() && !holder.hasLeft && !m.allSilent()
 	return append(due, alertChanges(c.alerts, want)...)
-}
-
-// needsNoLeaderAlert reports whether the alert NoLeader should be active.
-func (m *Model) needsNoLeaderAlert(c *component) bool {
-	raisedSinceGrant := c.alerts["NoLeader"] > c.epoch()
-	if !raisedSinceGrant {
-		return m.hasTimedOut(c.leaderlessSince, m.policy.LeaderlessAfter)
-	}
-
-	// An instance that has just taken over needs one lease duration to learn
-	// whether the holder is alive. The alert stays until then.
-	isKnown := c.term == nil || !m.isManaged() || m.hasTimedOut(m.takeoverAt, m.policy.Lease.Duration)
-	return !isKnown || !c.leaderlessSince.IsZero()
 }
 
 // needsYieldIgnoredAlert reports whether the holder of the open term still

@@ -39,21 +39,6 @@ func (m *Model) endLeaseIfDue(t *term) {
 	}
 }
 
-// updateLeaderless maintains the time since which a component has needed a
-// leader and had none.
-func (m *Model) updateLeaderless(c *component) {
-	since := m.now
-	if c.term != nil && m.hasLeaseExpired(c.term) {
-		since = m.leaseEnd(c.term)
-	}
-	switch was := c.leaderlessSince; {
-	case !m.isLeaderless(c):
-		c.leaderlessSince = time.Time{}
-	case was.IsZero() || since.Before(was):
-		c.leaderlessSince = since
-	}
-}
-
 // lastHeartbeatAt returns the last heartbeat, as the acting instance knows it.
 func (m *Model) lastHeartbeatAt(p Process) time.Time {
 	return latestTime(m.Renewed(p), m.takeoverAt)
@@ -116,21 +101,6 @@ func (m *Model) isAlive(k *candidate) bool {
 // hasHolderStopped reports whether the holder of an open term leads no more.
 func (m *Model) hasHolderStopped(t *term) bool {
 	return t.released || m.hasLeaseExpired(t)
-}
-
-// isLeaderless reports whether a component needs a leader and has no working
-// one (rule NoLeader).
-func (m *Model) isLeaderless(c *component) bool {
-	if c.term != nil && !m.hasHolderStopped(c.term) && !m.candidate(c.term.Candidate).hasLeft {
-		return false
-	}
-	return (c.intent != nil && !m.hasEndedInOrder(c)) || m.hasCandidate(c)
-}
-
-// hasEndedInOrder reports whether the last holder has let go by itself.
-func (m *Model) hasEndedInOrder(c *component) bool {
-	t := cmp.Or(c.term, c.lastEndedTerm)
-	return t != nil && t.hasLetGo
 }
 
 func (m *Model) hasCandidate(c *component) bool {

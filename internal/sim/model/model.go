@@ -7,8 +7,8 @@
 // indexes or timers, and examines the whole state at each step.
 //
 // It covers the terms, candidates, orders, elections and alerts of one group.
-// It does not cover targets, guarded systems, void decisions and repeated
-// events.
+// It does not cover targets, guarded systems, void decisions, and repeated
+// or misdated events.
 package model
 
 import (
@@ -61,12 +61,15 @@ type leaseEnd struct {
 // component is a role that has one leader at a time.
 type component struct {
 	name             string
-	term             *term               // the open term, or nil
-	lastEndedTerm    *term               // the term that ended most recently
-	sessions         map[string]*term    // every session that was granted
-	refusedSessions  map[string]bool     // sessions that can't be granted any more
-	lockRevisions    map[string]uint64   // highest revision of each kind of lock
-	intent           *journal.LeaderInfo // the leader that clients should see
+	term             *term                          // the open term, or nil
+	lastEndedTerm    *term                          // the term that ended most recently
+	sessions         map[string]*term               // every session that was granted
+	refusedSessions  map[string]bool                // sessions that were refused, or revoked before their grant
+	overSessions     map[string]bool                // sessions that were revoked, released or followed
+	reports          map[string]report              // by session
+	keptConfirms     map[[2]string]*journal.Confirm // by session and candidate
+	lockRevisions    map[string]uint64              // highest revision of each kind of lock
+	intent           *journal.LeaderInfo            // the leader that clients should see
 	termStarts       []time.Time
 	yieldTimes       []time.Time // times of the yields that count for maxYields
 	unreleasedTerms  []*term     // superseded terms without a release
@@ -76,6 +79,7 @@ type component struct {
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	usedAt           time.Time
 	leaderlessSince  time.Time
+	loss             loss
 	alerts           map[string]uint64
 }
 
@@ -86,13 +90,15 @@ type term struct {
 	epoch                uint64 // sequence of the grant
 	beganAt              time.Time
 	endedAt              time.Time
-	hasLetGo             bool       // its holder has ended it in order
+	confirmedAt          time.Time
+	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
 	endReason            string     // the reason why it ended
 	revokeSequence       uint64     // sequence of the revoke, if journald decided it
 	successor            *candidate // the candidate to be granted right after that revoke
 	lastConfirmAttempt   uint64     // highest attempt number of its confirmations
 	confirmed            bool
 	released             bool
+	isOvertaken          bool
 	grantedWhileUnfit    bool // granted after a failed health run, with no pass since
 	grantedWhileExcluded bool // by an external elector, and not by force
 	grantedAsLastResort  bool // while the alert NoLeader was active
@@ -138,6 +144,9 @@ func (m *Model) component(name string) *component {
 			name:            name,
 			sessions:        map[string]*term{},
 			refusedSessions: map[string]bool{},
+			overSessions:    map[string]bool{},
+			reports:         map[string]report{},
+			keptConfirms:    map[[2]string]*journal.Confirm{},
 			lockRevisions:   map[string]uint64{},
 			alerts:          map[string]uint64{},
 			failedToConfirm: map[Process]bool{},
@@ -249,6 +258,10 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
+		if !d.Renewed.IsZero() {
+			c.noteLapse(d.Renewed)
+			c.term.hasLapsed, c.loss = true, loss{isLapse: true}
+		}
 		if d.Name == "YieldIgnored" { // it does not count for maxYields
 			c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)
 		}

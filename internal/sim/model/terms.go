@@ -1,6 +1,7 @@
 package model
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -16,23 +17,19 @@ import (
 
 // grant opens a term (rule Grant).
 func (m *Model) grant(c *component, d *journal.Grant) string {
-	switch {
-	case m.isManaged() && d.Decision == nil:
+	if m.isManaged() && d.Decision == nil {
 		return "invalid"
+	}
+	isAdmitted := m.admit(c, d)
+	switch {
 	case c.term != nil && c.term.session == d.Session:
 		return "duplicate"
-	case c.sessions[d.Session] != nil || c.refusedSessions[d.Session]:
+	case !isAdmitted:
 		return "stale"
 	}
-	// A lower revision of the lock shows that a later grant has overtaken this
-	// one.
-	if l := d.Lock; l != nil {
-		if l.Revision < c.lockRevisions[l.Kind] {
-			c.refusedSessions[d.Session] = true
-			return "stale"
-		}
-		c.lockRevisions[l.Kind] = l.Revision
-	}
+	earlier := c.sessions[d.Session]
+	isEarlier := func(t *term) bool { return t == earlier }
+	c.overlappingTerms, c.unreleasedTerms = slices.DeleteFunc(c.overlappingTerms, isEarlier), slices.DeleteFunc(c.unreleasedTerms, isEarlier)
 
 	k := m.candidate(d.Candidate)
 	if old := c.term; old != nil {
@@ -63,11 +60,17 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		m.lastContact[t.Process] = m.now // the first term begins with a full lease
 	}
 
+	if !m.isManaged() {
+		c.loss = loss{}
+	}
 	c.transfer = nil
 	c.term = t
 	c.sessions[d.Session] = t
 	t.grantedWhileUnfit = k.lastHealthRunFailed() && len(m.successors(c, nil)) > 0
 	c.termStarts = append(c.termStarts, m.now)
+	if kept := c.keptConfirms[[2]string{d.Session, d.Candidate}]; kept != nil && d.Decision == nil {
+		m.confirm(c, kept)
+	}
 	return "applied"
 }
 
@@ -124,6 +127,9 @@ func (m *Model) endTerm(c *component, reason string) {
 // confirm makes the leader's address the one that clients should see
 // (rule Confirm).
 func (m *Model) confirm(c *component, d *journal.Confirm) string {
+	if !m.isManaged() {
+		c.keepConfirm(d)
+	}
 	granted := c.sessions[d.Session]
 	switch {
 	case granted == nil:
@@ -141,11 +147,13 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 		Address:    d.Address,
 		Properties: d.Properties,
 	}
-	if c.intent.Equal(info) {
+	if granted.confirmed && c.intent.Equal(info) {
 		return "duplicate"
 	}
 
-	granted.confirmed = true
+	if !granted.confirmed {
+		granted.confirmed, granted.confirmedAt = true, m.now
+	}
 	c.intent = info
 	clear(c.failedToConfirm)
 	return "applied"
@@ -154,6 +162,10 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 // release records that a leader has stopped its work (rule Release). Its term
 // stays open until it is revoked.
 func (m *Model) release(c *component, d *journal.Release) string {
+	if _, isKnown := c.reports[d.Session]; isKnown {
+		c.overSessions[d.Session] = true
+	}
+	maps.DeleteFunc(c.keptConfirms, func(_ [2]string, k *journal.Confirm) bool { return k.Session == d.Session })
 	granted := c.sessions[d.Session]
 	switch {
 	case granted == nil:
@@ -170,6 +182,7 @@ func (m *Model) release(c *component, d *journal.Release) string {
 
 // revoke ends a term (rule Revoke).
 func (m *Model) revoke(c *component, d *journal.Revoke) string {
+	c.overSessions[d.Session] = true
 	if c.term == nil || c.term.session != d.Session {
 		// The revoke has either overtaken its grant, which must then be
 		// refused, or it proves that an earlier term is over.
@@ -190,14 +203,8 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 		c.term.revokeSequence = m.sequence
 		c.term.successor = m.elect(c, c.term, d.Reason)
 	}
-	if d.Lease == nil && (d.Reason == "shutdown" || (c.term.released && m.isManaged())) {
-		c.term.hasLetGo = true
-	}
+	m.noteLoss(c, d)
 	m.endTerm(c, d.Reason)
-
-	if d.Lease != nil {
-		c.leaderlessSince = d.Lease.Renewed
-	}
 	if m.policy.OnRevoke == policy.Clear && c.intent != nil && c.intent.Session == d.Session {
 		c.intent = nil
 	}
@@ -212,6 +219,9 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 		return "stale"
 	}
 	c.intent = nil
+	if t := c.term; t != nil {
+		delete(c.keptConfirms, [2]string{t.session, t.Candidate})
+	}
 	return "applied"
 }
 

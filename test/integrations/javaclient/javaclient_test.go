@@ -320,7 +320,7 @@ func orderTransfer(t *testing.T, url, component, to string) {
 }
 
 // The lead changes twice while journald is away, and the first leader's reports
-// arrive last. They end the term of the second, which must report it again.
+// arrive last. They change nothing. But a term that was revoked by mistake is reported again.
 func TestReportsArriveOutOfOrder(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
@@ -335,6 +335,13 @@ func TestReportsArriveOutOfOrder(t *testing.T) {
 	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
 
 	line.Thaw()
+	wait.Until(t, "the late reports are stored", func() bool {
+		events, err := journald.NewClient().Do(t.Context(), http.MethodGet, j.URL()+"/v1/events?kind=revoke", nil)
+		return err == nil && strings.Contains(string(events), `"S1"`)
+	})
+	require.Equal(t, "S2", awaitLeader(t, j.URL(), "rest", confirmedAt("http://2")).Leader.Session)
+
+	first.call("revoked", "rest", "S2", "lost")
 	require.Contains(t, second.await("warn"), "journald has closed the term of rest, which goes on as S2~1")
 	leader := awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
 	require.Equal(t, "S2~1", leader.Leader.Session)

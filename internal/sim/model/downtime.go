@@ -1,0 +1,84 @@
+package model
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// This file models rules Downtime and NoLeader.
+
+// loss tells how a component has lost its leader. It holds until the next one works.
+type loss struct {
+	isOrderly   bool      // the holder has let go by itself
+	isLapse     bool      // the journal shows that its lease has expired
+	neededSince time.Time // when the first candidate joined after an orderly end
+}
+
+// updateLeaderless maintains the time since which the journal shows no working leader, although one is needed.
+func (m *Model) updateLeaderless(c *component) {
+	switch t := c.term; {
+	case t != nil && m.isHeld(t) && !t.hasLapsed && (t.confirmed || !m.isManaged()):
+		c.leaderlessSince, c.loss = time.Time{}, loss{}
+	case !m.needsLeader(c):
+		c.leaderlessSince = time.Time{}
+	case c.leaderlessSince.IsZero():
+		c.leaderlessSince = m.now
+	}
+}
+
+func (m *Model) isHeld(t *term) bool { return !t.released && !m.candidate(t.Candidate).hasLeft }
+
+func (m *Model) needsLeader(c *component) bool { return c.intent != nil || m.hasCandidate(c) }
+
+// noteLapse dates the downtime by the holder's last renewal.
+func (c *component) noteLapse(renewed time.Time) {
+	if t := c.term; c.leaderlessSince.IsZero() {
+		c.leaderlessSince = latestTime(renewed, t.beganAt, t.confirmedAt)
+	}
+}
+
+// noteLoss notes how a revoke ends the open term.
+func (m *Model) noteLoss(c *component, d *journal.Revoke) {
+	t := c.term
+	switch {
+	case d.Lease != nil:
+		c.noteLapse(cmp.Or(d.Lease.Proven, d.Lease.Renewed))
+		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released)
+	case c.loss.isLapse && !t.confirmed: // the downtime is still that of the holder before
+	case d.Reason == "shutdown" || (t.released && m.isManaged()):
+		c.loss.isOrderly, c.loss.isLapse = true, false
+	}
+}
+
+// overdueSince returns the time from which rule NoLeader counts, or zero.
+func (m *Model) overdueSince(c *component) time.Time {
+	t, since := c.term, c.leaderlessSince
+	isLeftToLease := t != nil && m.isManaged() && m.isHeld(t)
+	if isLeftToLease || (c.loss.isOrderly && !m.hasCandidate(c)) {
+		since = time.Time{}
+	}
+	if t != nil && m.needsLeader(c) && m.hasLeaseExpired(t) && (since.IsZero() || m.leaseEnd(t).Before(since)) {
+		since = m.leaseEnd(t)
+	}
+	if since.IsZero() {
+		return since
+	}
+	return latestTime(since, c.loss.neededSince)
+}
+
+// needsNoLeaderAlert reports whether the alert NoLeader should be active.
+func (m *Model) needsNoLeaderAlert(c *component) bool {
+	since := m.overdueSince(c)
+	if raisedSinceGrant := c.alerts["NoLeader"] > c.epoch(); !raisedSinceGrant {
+		return m.hasTimedOut(since, m.policy.LeaderlessAfter)
+	}
+
+	// An instance that has just taken over needs one lease duration to learn
+	// whether the holder is alive. The alert stays until then, and while a
+	// replaced process has the term.
+	isKnown := c.term == nil || !m.isManaged() || m.hasTimedOut(m.takeoverAt, m.policy.Lease.Duration)
+	isOrphaned := c.term != nil && m.isManaged() && m.candidate(c.term.Candidate).process() != c.term.Process
+	return !isKnown || (isOrphaned && m.needsLeader(c)) || !since.IsZero()
+}

@@ -1,0 +1,60 @@
+package view
+
+import "github.com/leadership-journal/journald/policy"
+
+// packedClaim is the claim of the newest term, without what the component has anyway. Where
+// terms end in order that is all the evidence, and this form takes a tenth of the memory.
+type packedClaim struct {
+	Stated  timestamp `json:"stated"`
+	Heard   timestamp `json:"heard"`
+	Event   uint32    `json:"event,omitzero"`
+	HasLock bool      `json:"lock,omitzero"` // the first of Component.Locks
+	IsOver  bool      `json:"over,omitzero"`
+}
+
+// unpackClaim moves a packed claim into the evidence. Call it before the newest term changes.
+func (v *View) unpackClaim(c *Component) {
+	p := c.Claim
+	if p.Heard == 0 {
+		return
+	}
+	k := claim{Stated: p.Stated, Heard: p.Heard, Events: eventHashes{p.Event}, HadTerm: true, IsOver: p.IsOver}
+	k.Session, k.Candidate = c.newestTerm()
+	if p.HasLock && len(c.Locks) > 0 {
+		k.Lock = c.Locks[0]
+	}
+	if c.Evidence == nil {
+		c.Evidence, v.spareEvidence = v.spareEvidence, nil
+	}
+	c.Claim = packedClaim{}
+	c.keepClaim(&k)
+}
+
+// packClaim replaces a component's claims if a packed one can say the same.
+func (v *View) packClaim(c *Component) {
+	e := c.Evidence
+	if e == nil || len(e.Claims) != 1 {
+		return
+	}
+	k := &e.Claims[0]
+	newest, _ := c.newestTerm()
+	hasLock := len(c.Locks) > 0 && c.Locks[0] == k.Lock
+	if k.Session != newest || k.Events[1] != 0 || k.hasLock() != hasLock || !c.knowsPredecessorOf(k) {
+		return
+	}
+	c.Claim = packedClaim{Stated: k.Stated, Heard: k.Heard, Event: k.Events[0], HasLock: hasLock, IsOver: k.IsOver}
+	e.Claims = e.Claims[:0]
+	if e.isEmpty() {
+		c.Evidence, v.spareEvidence = nil, e
+	}
+}
+
+// assumeClaim gives a claim to a reported term from before rule TermOrder, so that it
+// is compared and corrected like a later one.
+func (g *Group) assumeClaim(c *Component) {
+	if len(c.Terms) == 0 || c.Evidence != nil || c.FromObserver() || g.Policy.Election == policy.Managed {
+		return
+	}
+	since := c.Terms[len(c.Terms)-1]
+	c.Claim = packedClaim{Stated: since, Heard: since, HasLock: len(c.Locks) == 1, IsOver: c.Term == nil || c.Term.Released}
+}

@@ -1,0 +1,94 @@
+package view
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// A released client over NATS folds its group itself, from the first record, and heeds a decision
+// only if its basis is the version that the client has counted. After one record with another
+// verdict there, it would miss every later yield. So from that record on the group is also folded
+// by the released rules, and decisions state that version as their basis (rule ReleasedFold).
+//
+// Such a client may start at any later time, so the second fold lasts as long as it could.
+
+// releasedRules is the newest version of the rules that released clients know.
+const releasedRules = int(feature.TermOrder) - 1
+
+// mayBeFolded reports whether clients may read the group's records. Under retention they ask journald.
+func (g *Group) mayBeFolded() bool { return g.forgetAfter == 0 }
+
+// mayFoldReleasedRules reports whether a candidate, which may be nil, may be such a client.
+func (k *Candidate) mayFoldReleasedRules() bool {
+	return k != nil && k.Joined != 0 && !k.KnowsTermOrder
+}
+
+// departFromReleasedRules begins the second fold. Call it before the current record makes
+// a change that released rules would not make.
+func (f *recordApplier) departFromReleasedRules() {
+	g := f.group
+	if g.Released != nil || !g.mayBeFolded() {
+		return
+	}
+	copied, err := g.clone()
+	if err != nil { // only for a type that has no JSON form, which is a bug in this program
+		panic(fmt.Sprintf("copy a part of the view: %v", err))
+	}
+	for _, c := range copied.Components {
+		c.Claim, c.Evidence = packedClaim{}, nil
+	}
+	copied.Early = nil
+	if f.isDeduplicatedByID() { // the copy is yet to get the current record
+		copied.Recent = copied.Recent[:len(copied.Recent)-1]
+	}
+	g.Released = copied
+	f.view.openReleasedFold(g)
+}
+
+// openReleasedFold gives Group.Released a view of its own.
+func (v *View) openReleasedFold(g *Group) {
+	g.releasedFold = New()
+	g.releasedFold.rulesVersion, g.releasedFold.projectorEpoch = min(v.rulesVersion, releasedRules), v.projectorEpoch
+	g.releasedFold.adoptGroup(g.Released)
+}
+
+// foldAsReleased passes a record to a group's second fold, and reports whether it has raised the version there.
+func (v *View) foldAsReleased(g *Group, r *journal.Record) bool {
+	g.hashCache.valid = false
+	if !g.mayBeFolded() {
+		g.Released, g.releasedFold = nil, nil
+		return false
+	}
+	before := g.Released.Version
+	g.releasedFold.time, g.releasedFold.lastProjectorRecord = v.time, v.lastProjectorRecord
+	g.releasedFold.Apply(r)
+	return g.Released.Version != before
+}
+
+// takeOverReleasedFolds passes a takeover to all second folds.
+func (v *View) takeOverReleasedFolds(r journal.Record) {
+	r.Event.Data = &journal.Takeover{Rules: min(v.rulesVersion, releasedRules)}
+	for _, g := range v.groups {
+		if g.Released != nil {
+			v.foldAsReleased(g, &r)
+		}
+	}
+}
+
+// versionsAhead returns how far the group's version is above that of released clients.
+func (g *Group) versionsAhead() uint64 {
+	if g.Released == nil {
+		return 0
+	}
+	return g.Version - g.Released.Version
+}
+
+// senderKnows reports whether the sender of a join gets its standing by rules with a feature.
+// One with a principal asks journald.
+func senderKnows(join *journal.Event, f feature.Feature) bool {
+	rules, err := strconv.Atoi(join.Attribute(journal.RulesAttribute))
+	return join.Principal() != "" || (err == nil && f.In(rules))
+}

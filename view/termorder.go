@@ -1,0 +1,309 @@
+package view
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A service's grant says "I hold the lock", and may arrive long after that was true. It opens
+// a term only if it is newer than the newest one: by the lock's revision, else by the chain of
+// predecessors, else by the times of the reports (rule TermOrder).
+//
+// Times can be wrong, and revisions can begin anew. One late report looks just like either, but
+// a former leader falls silent, while the true one goes on reporting. So a session that has only
+// lost a comparison stays in doubt, and a further report can put it first (rule Correction).
+
+const (
+	// longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
+	longestDelay = 5 * time.Minute
+
+	// A holder must report against a higher revision for this long, before revisions count as
+	// fallen. One that was deposed, or whose clock is wrong, needs longestDelay.
+	revisionsFallAfter = 10 * time.Second
+)
+
+// ruling is the place of a claim beside the newest term.
+type ruling struct {
+	refusal   string // empty if the claim is the newer one
+	isGuess   bool   // neither revisions nor predecessors prove it
+	hasFallen bool   // it is the newer one despite a lower revision
+}
+
+const sessionIsOver = "the session has ended, or was refused"
+
+// applyReportedGrant handles the grant of a service.
+func (f *recordApplier) applyReportedGrant(d *journal.Grant) Result {
+	wasPacked := f.component.Claim.Heard != 0
+	f.view.unpackClaim(f.component)
+	result := f.applyClaim(d)
+	if wasPacked || result.Verdict == Applied { // a repeated grant must not even change the form
+		f.view.packClaim(f.component)
+	}
+	return result
+}
+
+func (f *recordApplier) applyClaim(d *journal.Grant) Result {
+	c, n := f.component, f.newClaim(d)
+	if c.Evidence == nil || !c.Evidence.HasFallen { // afterwards a late grant may have one of the old revisions
+		c.recordLockRevision(d.Lock)
+	}
+
+	isOpen := c.Term != nil && c.Term.Session == d.Session
+	ended := c.endedSession(d.Session)
+	earlier := c.Evidence.claimOf(d.Session)
+	isNews := earlier == nil || n.isNewsAfter(earlier)
+	switch {
+	case f.namesObservedHolder(d):
+		return f.acceptClaim(d, &n, ruling{})
+	case isOpen:
+		if isNews && d.Candidate == c.Term.Candidate {
+			f.renewClaim(&n, earlier)
+		}
+		return f.rejectOpenSession()
+	case !isNews, earlier == nil && ended != nil && ended.hadTerm():
+		return f.rejectSession(d, sessionIsOver)
+	case earlier == nil && (ended != nil || c.Evidence.isFollowed(&n)):
+		n.IsOver = true
+		return f.refuseClaim(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
+	case earlier == nil:
+		earlier = c.Evidence.sameHolding(&n)
+	}
+
+	if earlier != nil {
+		n.continues(earlier)
+	}
+	r := f.placeClaim(d, &n, earlier)
+	if r.refusal != "" {
+		return f.refuseClaim(d, &n, r)
+	}
+	return f.acceptClaim(d, &n, r)
+}
+
+// newestClaim returns the claim of the newest term. One that no service has reported has
+// none, so its start stands for it.
+func (c *Component) newestClaim() claim {
+	session, _ := c.newestTerm()
+	if k := c.Evidence.claimOf(session); k != nil {
+		return *k
+	}
+	newest := claim{Session: session}
+	if len(c.Terms) > 0 {
+		newest.Stated = c.Terms[len(c.Terms)-1]
+		newest.Heard = newest.Stated
+	}
+	return newest
+}
+
+// placeClaim compares a claim with the newest term. earlier is the holder's previous report, or nil.
+func (f *recordApplier) placeClaim(d *journal.Grant, n, earlier *claim) ruling {
+	c, newest := f.component, new(f.component.newestClaim())
+	switch {
+	case c.hasSeenHigherRevision(&n.Lock):
+		return c.placeLowerRevision(n, earlier, newest)
+	case newest.Session == "", n.hasHigherRevision(newest), c.Evidence.descends(n, newest.Session), f.continuesHolding(d, false):
+		return ruling{}
+	case !n.isBefore(newest), n.showsWrongClock(earlier), f.ignoresTimeOf(n):
+		return ruling{isGuess: true}
+	}
+	return ruling{isGuess: true, refusal: fmt.Sprintf("it is dated %s, before the last report of session %s; "+
+		"if %s still leads, it must report again", formatTime(n.reportedAt()), newest.Session, n.Candidate)}
+}
+
+// isBefore compares the times of two reports. One in whole seconds, as from a shell, may
+// have been made at any time in its second.
+func (n *claim) isBefore(other *claim) bool {
+	at := n.reportedAt()
+	if at.Nanosecond() == 0 {
+		return at.Before(other.reportedAt().Truncate(time.Second))
+	}
+	return at.Before(other.reportedAt())
+}
+
+// showsWrongClock reports whether a holder's second report is more likely misdated than late.
+// Reports from a buffer arrive together, while those of a wrong clock keep their distance.
+func (n *claim) showsWrongClock(earlier *claim) bool {
+	switch {
+	case earlier == nil:
+		return false
+	case n.namesPredecessor(): // the missing links settle the order when they arrive, so it takes both signs
+		return n.keepsPaceWith(earlier) && n.lag() > longestDelay
+	}
+	hasComeAlone := time.Duration(n.Heard-earlier.Heard) >= clockTolerance
+	return n.keepsPaceWith(earlier) || (hasComeAlone && min(n.lag(), earlier.lag()) > longestDelay)
+}
+
+func (n *claim) keepsPaceWith(earlier *claim) bool {
+	return (n.lag() - earlier.lag()).Abs() < min(clockTolerance, time.Duration(n.Stated-earlier.Stated)/2)
+}
+
+// ignoresTimeOf reports whether a grant without a named predecessor counts at its arrival.
+// It does if the candidate's clock is known to be slow. It also does if the candidate may fold its
+// group by older rules, since it would not see the refusal, and so never report again.
+func (f *recordApplier) ignoresTimeOf(n *claim) bool {
+	k := f.group.Candidates[n.Candidate]
+	if k == nil || n.namesPredecessor() {
+		return false
+	}
+	return k.mayFoldReleasedRules() || (k.Clock != nil && k.Clock.hasLag(n.lag()) && f.view.time.Sub(k.Clock.HeardAt) > 2*clockTolerance)
+}
+
+// placeLowerRevision refuses a claim, unless it shows that the lock's store was rebuilt or
+// restored. It updates n.Insists.
+func (c *Component) placeLowerRevision(n, earlier, newest *claim) ruling {
+	// A former leader made all its reports before its successor's was stored. With a right
+	// clock it therefore never insists, however late they arrive.
+	isMisdated := earlier != nil && n.keepsPaceWith(earlier) && n.lag() > longestDelay
+	switch {
+	case n.Stated <= newest.Heard && !isMisdated:
+		n.Insists = 0
+	case n.Insists <= newest.Heard:
+		n.Insists = n.Heard
+	}
+
+	patience := revisionsFallAfter
+	if n.HadTerm || n.isFromFuture() || isMisdated {
+		patience = longestDelay
+	}
+	hasInsisted := n.Insists != 0 && time.Duration(n.Heard-n.Insists) >= patience
+	isSecondWord := earlier != nil || n.Follows != newest.Session
+	if hasInsisted || (isSecondWord && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)) {
+		return ruling{isGuess: true, hasFallen: true}
+	}
+	return ruling{refusal: fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
+		"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)}
+}
+
+// renewClaim notes that the holder of the open term has reported it again.
+func (f *recordApplier) renewClaim(n, earlier *claim) {
+	if earlier != nil {
+		n.continues(earlier)
+	}
+	n.HadTerm, n.IsOver = true, f.component.Term.Released
+	f.endPredecessor(n)
+	f.component.keepClaim(n)
+}
+
+// acceptClaim opens the term of a claim.
+func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) Result {
+	c := f.component
+	ended := c.endedSession(d.Session)
+	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
+	isCorrection := ended != nil || r.hasFallen
+	if isCorrection || confirm != nil {
+		f.departFromReleasedRules()
+	}
+	if r.hasFallen {
+		c.mutableEvidence().HasFallen, c.knownLock(&n.Lock).Revision = true, n.Lock.Revision
+	}
+	c.recordLockRevision(d.Lock)
+	var attempts []lastConfirmAttempt
+	if ended != nil {
+		attempts = ended.Attempts
+		c.removeTermOverlap(d.Session)
+	}
+
+	origin := f.originOf(d, false)
+	if r.isGuess && (isCorrection || origin == originGrant) {
+		origin = originGuess
+	}
+	f.beginTerm(d, false, origin)
+	n.HadTerm, n.Insists, c.Term.Attempts = true, 0, append(c.Term.Attempts, attempts...)
+	f.endPredecessor(n)
+	c.keepClaim(n)
+	if confirm != nil {
+		f.applyKeptConfirm(confirm)
+	}
+	return f.appliedResult()
+}
+
+// refuseClaim keeps a claim that opens no term, since it still tells about others.
+func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) Result {
+	c := f.component
+	result := f.rejectSession(d, r.refusal)
+	if r.isGuess {
+		f.noteOverlap(Overlap{Session: n.Session, Since: f.view.time, IsGuess: true}, n.Candidate)
+	}
+	f.endPredecessor(n)
+	if t := c.Term; t != nil {
+		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.HasFallen && n.hasHigherRevision(open) {
+			f.markOvertaken()
+		}
+	}
+	c.keepClaim(n)
+	return result
+}
+
+// rejectSession returns the verdict on a grant that comes too late, and remembers its session.
+func (f *recordApplier) rejectSession(d *journal.Grant, why string) Result {
+	if c := f.component; c.endedSession(d.Session) == nil {
+		if !c.hasSeenHigherRevision(d.Lock) {
+			f.departFromReleasedRules()
+		}
+		c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
+	}
+	return f.result(Stale, why)
+}
+
+// endPredecessor notes that the session which a claim follows is over, unless that
+// session's own grant shows it to be the later one.
+func (f *recordApplier) endPredecessor(n *claim) {
+	c := f.component
+	if !n.namesPredecessor() {
+		return
+	}
+	if k := c.Evidence.claimOf(n.Follows); k != nil && !n.HadTerm && (k.hasHigherRevision(n) || k.Follows == n.Session) {
+		return
+	}
+	c.markOver(n.Follows)
+	c.endOverlap(n.Follows)
+	if c.Term != nil && c.Term.Session == n.Follows {
+		f.markOvertaken()
+	}
+}
+
+// markOvertaken notes that the open term is over, although its successor has opened none.
+func (f *recordApplier) markOvertaken() {
+	if t := f.component.Term; t.notes().OvertakenBy == 0 {
+		t.mutableNotes().OvertakenBy = f.record.Sequence
+	}
+}
+
+// endOvertakenTerm revokes such a term (rule Overtaken). That takes a record of its own,
+// since only an applied record changes terms.
+func (d *decider) endOvertakenTerm() {
+	t := d.component.Term
+	if t == nil || t.notes().OvertakenBy == 0 || d.group.Policy.Election == policy.Managed {
+		return
+	}
+	d.decidedEvents = []journal.Data{&journal.Revoke{
+		Session: t.Session, Candidate: t.Candidate, Reason: reasonLockLost, End: journal.EndUnmeasured, Decision: &journal.Decision{},
+	}}
+	d.causeSequences = []uint64{t.Notes.OvertakenBy}
+}
+
+// knownLock returns the highest known revision of a lock's kind, or nil.
+func (c *Component) knownLock(lock *journal.Lock) *journal.Lock {
+	for i := range c.Locks {
+		if lock != nil && c.Locks[i].Kind == lock.Kind {
+			return &c.Locks[i]
+		}
+	}
+	return nil
+}
+
+func (c *Component) hasSeenHigherRevision(lock *journal.Lock) bool {
+	known := c.knownLock(lock)
+	return known != nil && lock.Revision < known.Revision
+}
+
+// recordLockRevision keeps the highest revision of each kind of lock.
+func (c *Component) recordLockRevision(lock *journal.Lock) {
+	if known := c.knownLock(lock); known != nil {
+		known.Revision = max(known.Revision, lock.Revision)
+	} else if lock != nil {
+		c.Locks = keepNewest(append(c.Locks, *lock), maxShortListLength)
+	}
+}
