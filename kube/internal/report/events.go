@@ -79,9 +79,10 @@ func (r *Reporter) termEvents() []object {
 	if t.token != 0 {
 		grant["lock"] = object{"kind": "k8s/lease", "revision": t.token}
 	}
+	at := cmp.Or(r.known.repeatedAt, t.since)
 	return []object{
-		r.event("grant", t.since, grant),
-		r.event("confirm", t.since, object{
+		r.event("grant", at, grant),
+		r.event("confirm", at, object{
 			"session": r.known.session, "attempt": 1,
 			"address":    cmp.Or(r.config.Getenv("POD_IP"), r.config.Candidate),
 			"properties": object{"pod": r.config.Candidate},

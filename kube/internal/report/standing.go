@@ -52,6 +52,10 @@ type policy struct {
 type membership struct {
 	incarnation, session string
 
+	// repeatedAt is set if the journal has refused or closed the term. It needs a report
+	// that is newer than that of the leader which it shows.
+	repeatedAt time.Time
+
 	joined, granted uint64 // sequences of these records, or 0
 	sequence        uint64 // standings before it are outdated
 
@@ -119,6 +123,9 @@ func (r *Reporter) heartbeat(ctx context.Context) error {
 	} else if r.known.doubts++; r.known.doubts >= r.patience {
 		r.config.Logger.Info("The journal lacks this process or its term, so both are reported again")
 		r.known, r.patience = newMembership(), min(2*r.patience, maxPatience)
+		if r.config.IsHeld() {
+			r.known.repeatedAt = time.Now()
+		}
 	}
 	return nil
 }
