@@ -150,16 +150,13 @@ func (s *Store) View(ctx context.Context, accept func(Snapshot) bool) (*view.Vie
 //
 // A snapshot by an older version of journald may be wrong if a newer version
 // has applied records before it: the older one doesn't know the newer rules. So
-// it is left out if a snapshot by the current version precedes it.
+// it is left out if a snapshot by a newer version precedes it.
 func usableSnapshots(snapshots []Snapshot) []Snapshot {
 	var usable []Snapshot
-	hasCurrent := false
+	newest := 0
 	for _, snapshot := range snapshots {
-		version := view.HashVersion(snapshot.ViewHash)
-		isCurrent := version == view.Version
-		hasCurrent = hasCurrent || isCurrent
-		if isCurrent || (!hasCurrent && view.Reads(version)) {
-			usable = append(usable, snapshot)
+		if version := view.HashVersion(snapshot.ViewHash); view.Reads(version) && version >= newest {
+			usable, newest = append(usable, snapshot), version
 		}
 	}
 	return usable

@@ -38,9 +38,9 @@ func (v *verifyCommand) snapshotClaims(ctx context.Context) ([]verify.Claim, err
 	claims := make([]verify.Claim, 0, len(list.Snapshots))
 	for _, s := range list.Snapshots {
 		hash := s.ViewHash
-		// A snapshot of another version can't be restored. The server doesn't
+		// A snapshot of an unknown version can't be restored. The server doesn't
 		// use it either.
-		if view.HashVersion(hash) == view.Version {
+		if view.Reads(view.HashVersion(hash)) {
 			hash, err = v.restoredHash(ctx, &s)
 			if err != nil {
 				return nil, err

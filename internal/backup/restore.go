@@ -212,10 +212,14 @@ func (r *Restore) copySource(ctx context.Context, w *segment.Writer) error {
 	return w.Flush(ctx)
 }
 
-// newestView returns the newest readable snapshot of this version, or an empty view.
+// newestView returns the newest readable snapshot, or an empty view. A newer version comes
+// first, since an older program may not have known the rules of its records.
 func (r *Restore) newestView(ctx context.Context, last uint64) *view.View {
-	for _, s := range slices.Backward(r.Archive.Snapshots()) {
-		if s.Sequence > last || view.HashVersion(s.ViewHash) != view.Version {
+	snapshots := slices.SortedStableFunc(slices.Values(r.Archive.Snapshots()), func(a, b archive.Snapshot) int {
+		return view.HashVersion(a.ViewHash) - view.HashVersion(b.ViewHash)
+	})
+	for _, s := range slices.Backward(snapshots) {
+		if s.Sequence > last || !view.Reads(view.HashVersion(s.ViewHash)) {
 			continue
 		}
 		var v *view.View
