@@ -163,6 +163,9 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
 // resumeTermsAfterLeave handles the join of a candidate that has left with open
 // terms. In an external election it may still hold them.
 func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
+	if f.group.Policy.Election == policy.Managed && f.group.has(feature.FinalLeave) {
+		return
+	}
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		if k.Left != 0 && !c.Term.Released && !c.Term.HasLapsed() {
 			f.beginWork(c, f.occurredAt)
@@ -339,7 +342,9 @@ func (c *Component) LeaderlessUntil(now time.Time) time.Time {
 // term of a managed group is left to its lease and to rule GrantedUnconfirmed.
 func (g *Group) isSuccessorOverdue(c *Component) bool {
 	if t := c.Term; t != nil && g.Policy.Election == policy.Managed && !t.Released && g.HolderLeft(t) == 0 {
-		return false
+		if wasLeft := t.Stopped != 0 && !t.HasLapsed(); !wasLeft || !g.has(feature.FinalLeave) {
+			return false
+		}
 	}
 	switch c.Vacancy().End {
 	case journal.EndReleased:

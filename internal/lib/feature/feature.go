@@ -42,4 +42,5 @@ const (
 
 	TermOrder     Feature = 6 // rules TermOrder, Correction, Overtaken, EarlyConfirm, ReleasedFold and Relay
 	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
+	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
 )

@@ -186,6 +186,9 @@ func (m *Model) leave(d *journal.Leave) string {
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
+		if t := c.term; t != nil && k.isHolderOf(t) && m.isManaged() {
+			t.wasLeft = !t.hasLapsed
+		}
 		if t := c.term; t != nil && t.Process == p {
 			t.released = t.released || m.isManaged()
 			c.loss.isOrderly = !c.loss.isLapse

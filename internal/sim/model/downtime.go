@@ -28,7 +28,9 @@ func (m *Model) updateLeaderless(c *component) {
 	}
 }
 
-func (m *Model) isHeld(t *term) bool { return !t.released && !m.candidate(t.Candidate).hasLeft }
+func (m *Model) isHeld(t *term) bool {
+	return !t.released && !t.wasLeft && !m.candidate(t.Candidate).hasLeft
+}
 
 func (m *Model) needsLeader(c *component) bool { return c.intent != nil || m.hasCandidate(c) }
 
@@ -76,9 +78,7 @@ func (m *Model) needsNoLeaderAlert(c *component) bool {
 	}
 
 	// An instance that has just taken over needs one lease duration to learn
-	// whether the holder is alive. The alert stays until then, and while a
-	// replaced process has the term.
+	// whether the holder is alive. The alert stays until then.
 	isKnown := c.term == nil || !m.isManaged() || m.hasTimedOut(m.takeoverAt, m.policy.Lease.Duration)
-	isOrphaned := c.term != nil && m.isManaged() && m.candidate(c.term.Candidate).process() != c.term.Process
-	return !isKnown || (isOrphaned && m.needsLeader(c)) || !since.IsZero()
+	return !isKnown || !since.IsZero()
 }

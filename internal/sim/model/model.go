@@ -92,6 +92,7 @@ type term struct {
 	endedAt              time.Time
 	confirmedAt          time.Time
 	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
+	wasLeft              bool       // its candidate has left a managed group, perhaps as a later process
 	endReason            string     // the reason why it ended
 	revokeSequence       uint64     // sequence of the revoke, if journald decided it
 	successor            *candidate // the candidate to be granted right after that revoke
