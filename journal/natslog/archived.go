@@ -24,6 +24,32 @@ type Archive interface {
 	SequenceAt(ctx context.Context, at time.Time, to uint64) (uint64, error)
 }
 
+// noArchive tells a reader without [Options.Archive] where the cut records are.
+type noArchive struct{ lastCut uint64 }
+
+func (a noArchive) Each(context.Context, uint64, uint64, []string, func([]journal.Record) error) error {
+	return a.cutError()
+}
+
+func (a noArchive) SequenceAt(_ context.Context, _ time.Time, to uint64) (uint64, error) {
+	if to == 0 {
+		return 1, nil
+	}
+	return 0, a.cutError()
+}
+
+func (a noArchive) cutError() error {
+	return fmt.Errorf("retention has cut the stream after record %d, and this reader has only the stream; "+
+		"begin at record %d, or read the server or its archive with package replay/source", a.lastCut, a.lastCut+1)
+}
+
+func (l *Log) archive() Archive {
+	if l.opts.Archive == nil {
+		return noArchive{l.LastCut()}
+	}
+	return l.opts.Archive
+}
+
 // HasRetention reports whether the stream was rebuilt so that it can be cut. No
 // client that has connected since folds the records itself.
 func (l *Log) HasRetention() bool { return l.hasRetention.Load() }
@@ -41,13 +67,13 @@ func (l *Log) noteCut(info *jetstream.StreamInfo) {
 }
 
 // isCut reports whether a record has to be read in the archive.
-func (l *Log) isCut(sequence uint64) bool { return l.opts.Archive != nil && sequence <= l.LastCut() }
+func (l *Log) isCut(sequence uint64) bool { return sequence <= l.LastCut() }
 
 // readArchive returns the error of fn as it is. The archive's own errors are no
 // holes, which would end the process: elections need no old records.
 func (l *Log) readArchive(ctx context.Context, from, to uint64, subjects []string, fn func([]journal.Record) error) error {
 	var fnErr error
-	err := l.opts.Archive.Each(ctx, from, to, subjects, func(batch []journal.Record) error {
+	err := l.archive().Each(ctx, from, to, subjects, func(batch []journal.Record) error {
 		fnErr = fn(batch)
 		return fnErr
 	})
@@ -131,7 +157,7 @@ func (l *Log) selectWithArchive(ctx context.Context, s Selection, fn func(*journ
 	if s.From = max(s.From, 1); !s.Since.IsZero() {
 		s.From = cut + 1
 		if info.Messages == 0 || !s.Since.After(info.firstTime) {
-			if s.From, err = l.opts.Archive.SequenceAt(ctx, s.Since, cut); err != nil {
+			if s.From, err = l.archive().SequenceAt(ctx, s.Since, cut); err != nil {
 				return fmt.Errorf("%w: %w", journal.ErrArchive, err)
 			}
 		}

@@ -7,6 +7,9 @@
 // events again: they are neither lost nor stored twice.
 //
 // Readers get every sequence, or an error that wraps [journal.ErrHole].
+// Retention makes no hole: it moves the records up to [Log.LastCut] to the
+// archive. Without [Options.Archive], a read of those fails with
+// [journal.ErrArchive]. Package replay/source reads a journal across its cut.
 // JetStream itself skips damaged records silently.
 //
 // Not guaranteed: that nobody with the permission deletes the stream, and that

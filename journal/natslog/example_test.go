@@ -10,7 +10,7 @@ import (
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
-// Print who leads, from the first record on, until Ctrl-C.
+// Print who leads, from the oldest record in the stream on, until Ctrl-C.
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -21,7 +21,7 @@ func Example() {
 	}
 	defer func() { _ = log.Close(context.Background()) }()
 
-	err = log.Follow(ctx, 1, func(records []journal.Record) error {
+	err = log.Follow(ctx, log.LastCut()+1, func(records []journal.Record) error {
 		for _, r := range records {
 			if r.Err != nil {
 				continue // not a valid event

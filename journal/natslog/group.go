@@ -108,12 +108,22 @@ func (f *groupFollower) checkBeginning(ctx context.Context) error {
 	case err != nil:
 		return err
 	case f.log.HasRetention() || info.isFromGateway:
-		return &permanentError{fmt.Errorf("%w for a client that reads the stream itself: restart it, so that it asks journald", journal.ErrHole)}
+		return &permanentError{mustAskError{}}
 	case info.First > f.lastSequence+1:
 		return &permanentError{holeError(f.lastSequence+1, info.First-1, info.Last)}
 	}
 	return nil
 }
+
+// mustAskError ends a client that folds its group on a stream that may be cut.
+// Nothing is damaged, but callers know from [journal.ErrHole] not to try again.
+type mustAskError struct{}
+
+func (mustAskError) Error() string {
+	return "retention may cut the stream, which this client reads itself: restart it, so that it asks journald"
+}
+
+func (mustAskError) Unwrap() error { return journal.ErrHole }
 
 // checkNewestSequence returns the sequence of the newest record. It returns a
 // permanent error if the journal was restored since fn has received records.

@@ -265,14 +265,14 @@ func (n *rebuildNote) replaceStream(ctx context.Context, js jetstream.JetStream,
 
 // mayBeRebuilding reports whether a stream that was not found may come back.
 func (l *Log) mayBeRebuilding(ctx context.Context) bool {
-	if !l.opts.Retention {
+	if !l.opts.Retention && !l.opts.Existing {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	return slices.ContainsFunc([]string{noteStream, Name}, func(name string) bool {
 		s, err := lookUp(ctx, l.js, name)
-		return s != nil || isTemporary(err)
+		return s != nil || (l.opts.Retention && isTemporary(err)) // a mere reader may lack the right to ask
 	})
 }
 

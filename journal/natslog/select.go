@@ -39,7 +39,7 @@ const maxPageSize = 1000
 // records that are lost between the server and here, but none that the server
 // has lost.
 func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
-	if l.opts.Retention && l.opts.Archive != nil {
+	if l.opts.Retention || l.opts.Existing {
 		return l.selectWithArchive(ctx, selection, fn)
 	}
 	return l.selectInStream(ctx, selection, fn)
