@@ -115,7 +115,7 @@ linters:
             - {pkg: github.com/leadership-journal/journald/adapters, desc: real backends come through scenario.Backend}
             - {pkg: github.com/leadership-journal/journald/server, desc: scenarios have no server}
         production:
-          files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**"]
+          files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**", "!**/journaldtest/**"]
           deny:
             - {pkg: github.com/leadership-journal/journald/internal/testenv, desc: allowed only in tests}
             - {pkg: testing, desc: allowed only in tests}
@@ -217,6 +217,8 @@ linters:
       - {linters: [forbidigo], text: "take the context from the caller", path: '(^|/)cmd/|^internal/testenv/|_test\.go$'}
       - {linters: [forbidigo], text: "does not write to standard output", path: '(^|/)cmd/'}
       - {linters: [forbidigo], text: "only main may exit", path: '(^|/)cmd/|_test\.go$'}
+      # Examples are programs of a user.
+      - {linters: [forbidigo], text: "from the caller|standard output|injected logger", path: '^examples/|example_test\.go$'}
       # The module kube builds with Go 1.22.
       - {linters: [usetesting], path: '^(bin/)?kube/'}
       # Commands have no public API.

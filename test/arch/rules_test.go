@@ -27,7 +27,7 @@ func layers() [][]string {
 		{"adapters/k8s", "adapters/kv", "adapters/zk", "client", "health", "scenario", "server", "config"},
 		{"candidate"},
 		{"agent", "internal/node"},
-		{"cmd", "test/chaos/cmd"},
+		{"cmd", "test/chaos/cmd", "journaldtest", "examples"},
 	}
 }
 
