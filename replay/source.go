@@ -6,7 +6,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Source reads a journal back, from its first record to its end.
+// Source reads a journal back, from its first record to its end. Package
+// replay/source opens a server, an exported file or an archive as one.
 type Source interface {
 	// Each calls fn with the records starting at sequence from, in order,
 	// in batches that fn may keep. Both 0 and 1 mean the first record.

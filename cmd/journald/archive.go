@@ -2,37 +2,26 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"os"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
-	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/journal"
 )
-
-// isArchive reports whether the name of a file is that of an archive.
-func isArchive(name string) bool {
-	info, err := os.Stat(name)
-	return blob.IsS3(name) || (name != "-" && err == nil && info.IsDir())
-}
 
 // openArchive returns the content of an archive as an exported file.
 func (p *process) openArchive(ctx context.Context, location string) (io.ReadCloser, error) {
-	segments, err := node.OpenSegments(&config.Archive{Location: location}, p.env)
-	if err != nil {
-		return nil, err
-	}
-	if err := segments.Refresh(ctx); err != nil {
+	file, err := segment.OpenExport(ctx, location, blob.S3Options{Environment: p.env})
+	switch {
+	case errors.Is(err, journal.ErrArchive):
 		return nil, unreachableError(err)
+	case err != nil:
+		return nil, usageError(err)
 	}
-	if segments.Last() == 0 {
-		return nil, usageError(fmt.Errorf("%s is a directory or a bucket without an archive", location))
-	}
-	r, w := io.Pipe()
-	go func() { w.CloseWithError(segments.Export(ctx, w)) }() // it ends when the reader is closed
-	return r, nil
+	return file, nil
 }
 
 // archiveText returns the lines of `journald status` about the archive.

@@ -187,7 +187,7 @@ func TestExportInterruptions(t *testing.T) {
 	for failure, broke := range map[error]bool{
 		io.EOF: false, context.Canceled: false, context.DeadlineExceeded: false, io.ErrUnexpectedEOF: true, syscall.ECONNRESET: true,
 	} {
-		_, err := (&exportBody{io.NopCloser(iotest.ErrReader(failure)), "http://journald"}).Read(make([]byte, 1))
+		_, err := exportBody(io.NopCloser(iotest.ErrReader(failure)), "http://journald").Read(make([]byte, 1))
 		require.Equal(t, broke, errors.Is(err, errExportInterrupted), failure)
 		require.Equal(t, broke, !errors.Is(err, failure), "a file that ends so is damaged: %s", failure)
 	}

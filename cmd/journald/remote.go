@@ -219,19 +219,14 @@ func (r *remote) requestError(ctx context.Context, err error) error {
 // responseError converts an error response into an error, and closes its body.
 func responseError(response *http.Response) error {
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
-	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) {
-		return unreachableError(fmt.Errorf("this server has TLS; use --server https://%s",
-			response.Request.URL.Host))
+	p, err := api.ReadProblem(response)
+	switch {
+	case errors.Is(err, api.ErrHasTLS):
+		return unreachableError(fmt.Errorf("%w; use --server https://%s", err, response.Request.URL.Host))
+	case err != nil:
+		return unreachableError(fmt.Errorf("%w; check --server", err))
 	}
-
-	p := &problem{}
-	if err != nil || json.Unmarshal(text, &p.Problem) != nil || p.Status == 0 {
-		return unreachableError(fmt.Errorf(
-			"%s answered %s, which is not an answer of journald; check --server",
-			response.Request.URL.Host, response.Status))
-	}
-	return p
+	return &problem{Problem: p}
 }
 
 func (r *remote) decode(response *http.Response, into any) error {

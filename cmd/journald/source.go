@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/foreign"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -59,7 +60,7 @@ func (s *source) reader() *export.Reader {
 func (p *process) readerOf(file string) *export.Reader {
 	stdinConsumed := false
 	return export.NewReader(file, func(ctx context.Context) (io.ReadCloser, error) {
-		if isArchive(file) {
+		if file != "-" && segment.IsLocation(file) {
 			return p.openArchive(ctx, file)
 		}
 		if file != "-" {
@@ -105,29 +106,18 @@ func (r *remote) openExport(ctx context.Context, query url.Values) (io.ReadClose
 	if err != nil {
 		return nil, err
 	}
-	return &exportBody{ReadCloser: response.Body, server: r.server}, nil
+	return exportBody(response.Body, r.server), nil
 }
 
 var errExportInterrupted = errors.New("interrupted the export")
 
-// exportBody is the body of an export.
-type exportBody struct {
-	io.ReadCloser
-	server string
-}
-
-// Read returns errExportInterrupted if the connection fails. Otherwise the
-// reader would report a damaged file.
-func (b *exportBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	switch {
-	case err == nil, errors.Is(err, io.EOF),
-		errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return n, err
-	}
-	return n, unreachableError(fmt.Errorf("%s %w (%s); it may be restarting; repeat the command: "+
-		"an export to a file continues, any other one starts again",
-		b.server, errExportInterrupted, err.Error()))
+// exportBody fails with errExportInterrupted if the connection does.
+func exportBody(body io.ReadCloser, server string) io.ReadCloser {
+	return &api.ExportBody{ReadCloser: body, Interrupted: func(cause string) error {
+		return unreachableError(fmt.Errorf("%s %w (%s); it may be restarting; repeat the command: "+
+			"an export to a file continues, any other one starts again",
+			server, errExportInterrupted, cause))
+	}}
 }
 
 // maxUnreadRecords bounds the search for the record at which an export broke
