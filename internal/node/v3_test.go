@@ -1,0 +1,137 @@
+package node_test
+
+import (
+	"archive/zip"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/source"
+	"github.com/leadership-journal/journald/replay/verify"
+	"github.com/leadership-journal/journald/view"
+)
+
+// v3 is a copy of files that release 0.2.0 wrote.
+// testdata/v3/write.sh tells what is in them.
+type v3 struct {
+	config  node.Config
+	Summary verify.Summary // by that release's own verify
+}
+
+func unpackV3(t *testing.T, name string) *v3 {
+	t.Parallel()
+	dir, f := t.TempDir(), &v3{}
+	files, err := zip.OpenReader("testdata/v3/" + name)
+	require.NoError(t, err)
+	require.NoError(t, os.CopyFS(dir, files))
+	require.NoError(t, files.Close())
+
+	verified, err := os.ReadFile(filepath.Join(dir, "verified.json"))
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(verified, f))
+
+	f.config.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
+	f.config.Settings, err = config.Load(config.Sources{File: "testdata/v3/journald.yaml", Env: []string{
+		"JOURNALD_LISTEN=127.0.0.1:0",
+		"JOURNALD_DATA=" + filepath.Join(dir, "data"),
+		"JOURNALD_ARCHIVE_LOCATION=" + filepath.Join(dir, "archive"),
+	}})
+	require.NoError(t, err)
+	return f
+}
+
+func TestArchiveOfV3(t *testing.T) {
+	f := unpackV3(t, "archive.zip")
+	settings := &f.config.Settings.Archive
+	got := f.audit(t, settings.Location)
+	require.Equal(t, f.Summary.Root, got.Root)
+	require.Equal(t, f.Summary.Decisions, got.Decisions)
+
+	segments, err := node.OpenSegments(settings, nil)
+	require.NoError(t, err)
+	require.NoError(t, segments.Refresh(t.Context()))
+	require.NoError(t, segments.RefreshSnapshots(t.Context()))
+	require.Len(t, segments.Snapshots(), 1)
+	snapshot := segments.Snapshots()[0]
+	content, err := segments.GetSnapshot(t.Context(), snapshot)
+	require.NoError(t, err)
+	v, err := snapshot.Unpack(content)
+	require.NoError(t, err)
+	f.replay(t, settings.Location, v)
+}
+
+func TestDataDirectoryOfV3(t *testing.T) {
+	f := unpackV3(t, "data.zip")
+	require.NoError(t, os.Chmod(f.config.Settings.SealKey(), 0o600))
+	n := f.serve(t)
+	require.Positive(t, n.Log.LastCut())
+	require.Less(t, n.Log.LastCut(), f.Summary.Last)
+	require.GreaterOrEqual(t, n.Projector.InitialSequence(), n.Log.LastCut(), "a start must not depend on the archive")
+
+	v, err := n.Archive.View(t.Context(), func(s archive.Snapshot) bool { return s.Sequence <= f.Summary.Last })
+	require.NoError(t, err)
+	f.replay(t, "http://"+n.Address(), v)
+}
+
+func TestRestoreOfV3(t *testing.T) {
+	f := unpackV3(t, "archive.zip")
+	var restored uint64
+	_, err := node.Restore(t.Context(), f.config, backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
+	require.NoError(t, err)
+	require.Equal(t, f.Summary.Last, restored)
+	f.serve(t)
+}
+
+// serve starts a node, and checks that its view follows from all old and new records.
+func (f *v3) serve(t *testing.T) *node.Node {
+	n, err := node.Open(t.Context(), f.config)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, n.Close()) })
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	require.NoError(t, n.WaitUntilActive(ctx))
+
+	live := verify.Claim{By: "the projector"}
+	n.Projector.Read(func(v *view.View) { live.Sequence, live.View = v.Sequence(), v.Hash() })
+	require.Greater(t, live.Sequence, f.Summary.Last)
+	f.audit(t, "http://"+n.Address(), live)
+	return n
+}
+
+// audit replays and verifies a journal from its first record.
+func (f *v3) audit(t *testing.T, location string, claims ...verify.Claim) verify.Summary {
+	f.replay(t, location, view.New())
+	records, err := source.Open(location, source.Options{})
+	require.NoError(t, err)
+	summary, err := verify.Run(t.Context(), records, verify.Options{Claims: claims, Report: func(v verify.Violation) { t.Error(v) }})
+	require.NoError(t, err)
+	require.Zero(t, summary.Unchecked+summary.OtherView, "hashes that were not compared")
+	return summary
+}
+
+// replay brings a view to the release's last record, and expects the release's hash.
+func (f *v3) replay(t *testing.T, location string, v *view.View) {
+	records, err := source.Open(location, source.Options{})
+	require.NoError(t, err)
+	require.NoError(t, records.Each(t.Context(), v.Sequence()+1, func(batch []journal.Record) error {
+		for i := range batch {
+			if batch[i].Sequence <= f.Summary.Last {
+				v.Apply(&batch[i])
+			}
+		}
+		return nil
+	}))
+	require.Equal(t, f.Summary.Last, v.Sequence())
+	require.Equal(t, f.Summary.View, v.Hash())
+}
