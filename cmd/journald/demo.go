@@ -27,19 +27,24 @@ func (p *process) newDemo() *cobra.Command {
 		"flink":    demo.Flink,
 	}
 	c := &cobra.Command{
-		Use:   "demo failover|druid|flink",
-		Short: "Show a failover or an incident, and explain it",
-		Long: "Show a change of leader step by step, and explain it from the journal.\n\n" +
+		Use:   "demo [failover|druid|flink]",
+		Short: "Show what journald does, a failover or an incident",
+		Long: "Without an argument, publish a leader to a target, keep it there against a stale\n" +
+			"event and an erased entry, fail its health check, and audit the journal.\n" +
+			"The others show a change of leader step by step, and explain it:\n\n" +
 			"  failover  The leader of three processes is killed\n" +
 			"  druid     An Overlord with a full disk stays the leader (druid #20838)\n" +
 			"  flink     A JobManager erases the address of its own leader (FLINK-40114)\n\n" +
 			"The electors of Druid and Flink are models, shown with and without journald's\n" +
 			"plug-in. The journal is a real one, in a temporary directory. A demo takes\n" +
 			"seconds and needs no set-up.",
-		Example:   "  journald demo failover\n  journald demo flink",
-		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
+		Example:   "  journald demo\n  journald demo failover\n  journald demo flink",
+		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: slices.Sorted(maps.Keys(demos)),
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return p.runDemo(c.Context(), demo.Walkthrough)
+			}
 			return p.runDemo(c.Context(), demos[args[0]])
 		},
 	}

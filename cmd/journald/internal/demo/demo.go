@@ -1,7 +1,7 @@
-// Package demo shows a failover between real processes, and simulates two
-// leadership incidents. For an incident it prints side by side the leader of
-// the system alone, and that of the system with journald's plug-in. The journal
-// is always a real one.
+// Package demo shows journald's main job and a failover between real processes,
+// and simulates two leadership incidents. For an incident it prints side by side
+// the leader of the system alone, and that of the system with journald's plug-in.
+// The journal is always a real one.
 package demo
 
 import (

@@ -60,7 +60,7 @@ func TestWaitBesideAWriter(t *testing.T) {
 		}
 	})
 	for range rounds {
-		require.NoError(t, r.waitUntilActive(t.Context()))
+		require.NoError(t, r.WaitUntilActive(t.Context()))
 	}
 }
 

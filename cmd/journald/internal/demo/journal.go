@@ -25,12 +25,13 @@ const (
 type localJournal struct {
 	*node.Node
 	dir        string
-	eventCount int // makes event ids unique
+	eventCount int    // makes event ids unique
+	appended   uint64 // sequence of the last event of append
 }
 
 // startJournal returns a journal with an active projector. For a managed
 // election it accepts candidates on a loopback port.
-func startJournal(ctx context.Context, rules policy.Policy) (j *localJournal, err error) {
+func startJournal(ctx context.Context, rules policy.Policy, adjustments ...func(*node.Config)) (j *localJournal, err error) {
 	j = &localJournal{}
 	if j.dir, err = os.MkdirTemp("", "journald-demo-"); err != nil {
 		return nil, fmt.Errorf("make a directory for the demo: %w", err)
@@ -41,19 +42,19 @@ func startJournal(ctx context.Context, rules policy.Policy) (j *localJournal, er
 	if rules.Election == policy.Managed {
 		settings.NATS.Listen = "127.0.0.1:0"
 	}
+	c := node.Config{Settings: settings, Logger: slog.New(slog.DiscardHandler)}
+	for _, adjust := range adjustments {
+		adjust(&c)
+	}
 	// The node runs until close, even if ctx ends earlier.
-	j.Node, err = node.Open(context.WithoutCancel(ctx), node.Config{Settings: settings, Logger: slog.New(slog.DiscardHandler)})
+	j.Node, err = node.Open(context.WithoutCancel(ctx), c)
 	if err == nil {
-		err = j.waitUntilActive(ctx)
+		err = j.WaitUntilActive(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the demo's journal: %w", err), j.close())
 	}
 	return j, nil
-}
-
-func (j *localJournal) waitUntilActive(ctx context.Context) error {
-	return j.waitUntil(ctx, func() bool { return j.Projector.Status().Active })
 }
 
 // waitFor waits until the view meets a condition, which must not call the
@@ -76,7 +77,7 @@ func (j *localJournal) waitUntil(ctx context.Context, done func() bool) error {
 		select {
 		case <-changed:
 		case <-time.After(20 * time.Millisecond):
-			// Also poll, since the projector can become active with no new record.
+			// Also poll, since a condition can come true with no new record.
 		case <-ctx.Done():
 			return fmt.Errorf("wait for the demo's journal: %w", ctx.Err())
 		}
@@ -113,7 +114,8 @@ func (j *localJournal) append(ctx context.Context, drafts ...eventDraft) error {
 	if err != nil {
 		return err
 	}
-	return j.Projector.Wait(ctx, acks[len(acks)-1].Sequence)
+	j.appended = acks[len(acks)-1].Sequence
+	return j.Projector.Wait(ctx, j.appended)
 }
 
 // why explains the leader of a component as `journald why` does.
