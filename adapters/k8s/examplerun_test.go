@@ -1,0 +1,16 @@
+//go:build servers
+
+package k8s_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+)
+
+func TestExamplePublishes(t *testing.T) {
+	config := kube.Config(t)
+	require.NoError(t, publishLeader(t.Context(), config, testenv.Namespace(t, config)))
+}
