@@ -35,7 +35,11 @@ func ExampleOpen() {
 		Group:     "demo",
 		Component: "web",
 		Time:      time.Now().UTC(),
-		Data:      &journal.Grant{Candidate: "web-1", Session: "session-1"},
+		Data: &journal.Grant{
+			Candidate: "web-1",
+			Session:   "session-1",
+			Lock:      &journal.Lock{Kind: "lease", Revision: 4711}, // the Lease's resource version orders the terms
+		},
 	})
 	if err != nil {
 		logger.Error("can't append the grant", "error", err)

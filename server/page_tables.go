@@ -134,7 +134,7 @@ func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *
 	case len(d.Rows)+len(d.Candidates) > 0 || d.NextCursor != "":
 	case f.isEmpty():
 		d.EmptyMessage = "The journal has no components yet. " +
-			"Try: journald publish grant demo/web candidate=web-1 session=S1"
+			"Try: journald publish grant demo/web candidate=web-1 session=S1 lock.kind=lease lock.revision=1"
 	default:
 		d.EmptyMessage = "Nothing matches the search."
 	}

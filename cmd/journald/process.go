@@ -90,7 +90,8 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		Long: "journald records who leads each component of a distributed system, and shows the\n" +
 			"leaders in Kubernetes, ZooKeeper and NATS.",
 		Example: "  journald serve\n" +
-			"  journald publish grant demo/web candidate=web-1 session=S1\n" +
+			"  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
+			"      lock.kind=lease lock.revision=1\n" +
 			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
 			"      address=http://web-1:8080\n" +
 			"  journald demo flink\n\n" +

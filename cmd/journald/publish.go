@@ -56,11 +56,14 @@ func newPublish(r *remote) *cobra.Command {
 			"With --file each line is an event: a\n" +
 			"CloudEvent, or the short form {\"kind\": ..., \"group\": ..., ...}. " +
 			"The file may also be a JSON array.\n\n" +
+			"Give a grant the revision of its lock, and in follows the previous session if\n" +
+			"you know it. By these journald tells a late grant from a new one.\n\n" +
 			"KIND is one of " + strings.Join(journal.PublicKinds(), ", ") +
 			". The error for an unknown member lists the\n" +
 			"members of the kind.\n" +
 			"Targets with the layout flink show only sessions that are UUIDs.",
-		Example: "  journald publish grant demo/web candidate=web-1 session=S1\n" +
+		Example: "  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
+			"      lock.kind=lease lock.revision=7 follows=S0\n" +
 			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
 			"      address=http://web-1:8080 --wait applied\n" +
 			"  journald publish join demo candidate=web-1 incarnation=1 components=web\n" +

@@ -145,7 +145,7 @@ func (p *process) printWelcome(ctx context.Context, n *node.Node, c *config.Effe
 
 	// Records are never deleted, so a journal of real elections gets no examples.
 	if len(c.Groups) == 0 && len(c.Observe.Sources) == 0 {
-		fmt.Fprintf(p.err, "  %[1]s publish grant demo/web candidate=web-1 session=S1\n"+
+		fmt.Fprintf(p.err, "  %[1]s publish grant demo/web candidate=web-1 session=S1 lock.kind=lease lock.revision=1\n"+
 			"  %[1]s publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080\n", command)
 	}
 	fmt.Fprintf(p.err, "  %s get leaders\n", command)

@@ -299,7 +299,8 @@ function componentRow(row, at) {
 /** @param {Group[]} groups */
 const noGroups = (groups) => groups.length
   ? h("p", {}, "Nothing matches the search.")
-  : h("p", {}, "The journal has no components yet. Try: ", h("code", {}, "journald publish grant demo/web candidate=web-1 session=S1"));
+  : h("p", {}, "The journal has no components yet. Try: ",
+    h("code", {}, "journald publish grant demo/web candidate=web-1 session=S1 lock.kind=lease lock.revision=1"));
 
 /** @param {import("./api.js").Group} group */
 function takesOrders(group) {
