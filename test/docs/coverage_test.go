@@ -20,8 +20,10 @@ func TestEachSectionHasATest(t *testing.T) {
 	require.NoError(t, yaml.UnmarshalStrict([]byte(readFiles(t, "testdata/sections.yaml")), &testsOf))
 	pages, err := filepath.Glob(root + "docs/*.md")
 	require.NoError(t, err)
+	guides, err := filepath.Glob(root + "docs/guides/*.md")
+	require.NoError(t, err)
 
-	for _, file := range append(pages, root+"README.md") {
+	for _, file := range slices.Concat(pages, guides, []string{root + "README.md"}) {
 		name := filepath.Base(file)
 		listed := slices.Collect(maps.Keys(testsOf[name]))
 		require.ElementsMatch(t, sectionsWithCommands(readFiles(t, file)), listed, name)

@@ -3,6 +3,7 @@
 README.md:
   "journald: a leadership journal": [test/docs.TestReadmeIncident]
   Install: [test/release.testReadme]
+  See a stale event lose: [test/docs.TestReadmeDemo]
   See a failover: [test/docs.TestReadme]
   See every election of a Kubernetes cluster: [test/deploy.TestReadme, test/cluster.TestCluster]
 api.md:
@@ -113,11 +114,16 @@ service.md:
   Go: [test/release.testGitURL]
   HTTP: [test/docs.TestService]
   Agent: [test/docs.TestService]
-targets.md:
-  Publish a leader: [test/deploy.TestTargetGuide]
-  Change it: [test/deploy.TestTargetGuide]
-  Remove it: [test/deploy.TestTargetGuide]
 testing.md:
   Faults in a cluster: [test/chaos.TestLoss, test/chaos.TestEtcd]
 troubleshooting.md:
   Troubleshooting: [test/docs.TestTroubleshooting]
+walkthrough.md:
+  Start journald: [test/docs.TestWalkthrough]
+  Publish a leader: [test/docs.TestWalkthrough]
+  Send a stale event: [test/docs.TestWalkthrough]
+  Erase the entry: [test/docs.TestWalkthrough]
+  Fail a health check: [test/docs.TestWalkthrough]
+  Publish with nats.go: [test/docs.TestWalkthrough]
+  Replay and verify: [test/docs.TestWalkthrough]
+  Clean up: [test/docs.TestWalkthrough]
