@@ -372,7 +372,7 @@ func TestFrozenLeader(t *testing.T) {
 }
 
 // The journal rejects a term because it has a newer lock. The service leads all
-// the same.
+// the same, and its further reports show that the revisions have fallen.
 func TestElectedLeaderThatTheJournalRejects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newSimulation(t, policy.Default())
@@ -391,14 +391,16 @@ func TestElectedLeaderThatTheJournalRejects(t *testing.T) {
 			}
 		})
 		require.NoError(t, <-ready)
-		advance(5 * time.Minute)
+		advance(10 * time.Second)
 		require.True(t, a.isLeading())
 		_, err := a.lastTerm(t).Epoch(t.Context())
 		require.ErrorContains(t, err, "the journal rejected the term of web")
 		sim.readGroup(func(g *view.Group) { require.Equal(t, "newer", g.Components["web"].Term.Session) })
-		require.Less(t, sim.countRecords("grant"), 8)
+		advance(5 * time.Minute)
+		sim.readGroup(func(g *view.Group) { require.Equal(t, "a", g.Components["web"].Leader().Candidate) })
+		require.Equal(t, 4, sim.countRecords("grant"))
 		a.stop()
-		require.Contains(t, log.String(), "if the revisions of the elector's lock have started anew, set another kind for the lock")
+		require.Contains(t, log.String(), "it is reported again by itself")
 	})
 }
 

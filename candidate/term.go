@@ -200,8 +200,7 @@ func checkVerdict(ack client.Ack) error {
 		return fmt.Errorf("the journal rejects it: %s; change the candidate's configuration, or the group's policy",
 			ack.Reason)
 	}
-	return fmt.Errorf("the journal did not apply it, since it is %s: %s; it is reported again by itself, and if the revisions of the "+
-		"elector's lock have started anew, set another kind for the lock", ack.Verdict, ack.Reason)
+	return fmt.Errorf("the journal did not apply it, since it is %s: %s; it is reported again by itself", ack.Verdict, ack.Reason)
 }
 
 // publish appends an event about the term to the journal, unless the term has

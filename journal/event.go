@@ -16,7 +16,7 @@ type Event struct {
 	Source    string    // the publisher, such as candidate/jm-1 or operator/alice
 	Group     string    // "_" if the event concerns all groups
 	Component string    // empty if the event concerns the whole group
-	Time      time.Time // the publisher's clock, UTC; never used for order
+	Time      time.Time // the publisher's clock, UTC; orders only grants without better evidence
 	Data      Data      // has the type of the event's kind; required
 
 	// Extensions holds the unknown members of the envelope as a JSON
@@ -49,7 +49,7 @@ const (
 //
 // Grants can reach the journal out of order. A grant is stale if an earlier one
 // had a higher revision for the same Kind. So if a backend is restored from a
-// backup and its revisions go back, publishers must switch to another Kind.
+// backup and its revisions go back, the leader must go on reporting its term.
 //
 // Revisions may exceed 2^53, as they do on GKE. Readers that parse JSON numbers
 // as floating point lose the last digits.

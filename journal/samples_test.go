@@ -176,6 +176,7 @@ func TestMembersSinceRules3(t *testing.T) {
 		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
 		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h"}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
+		"hold":     `{"session":"s","reason":"x","projector":7,"basis":40,"ahead":2,"relayed":true}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
 		"watch":    `{"target":"t","revision":0,"entry":null,"gap":true,"reason":"x","vacant":"lapsed","cause":{"epoch":4,"name":"n","reason":"r","incident":"i"}}`,
@@ -199,6 +200,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
+			f.Name == "Ahead" || f.Name == "Relayed" ||
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}

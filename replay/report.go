@@ -273,7 +273,8 @@ func (t *Timeline) reportTermOverlaps(r *journal.Record, state *componentState, 
 		return
 	}
 
-	if n := len(overlaps); n > 0 && !slices.Contains(state.termOverlaps, overlaps[n-1]) {
+	// A refused grant may leave an overlap too, but has begun no term.
+	if n := len(overlaps); n > 0 && result.Verdict == view.Applied && !slices.Contains(state.termOverlaps, overlaps[n-1]) {
 		t.incrementIfInRange(&state.Overlaps)
 		t.emitEntry(kindOverlap, Entry{
 			Candidate: t.stateBefore.term.Candidate,

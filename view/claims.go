@@ -17,8 +17,8 @@ type evidence struct {
 	// order of their last reports.
 	Claims   []claim       `json:"claims,omitempty"`
 	Confirms []keptConfirm `json:"confirms,omitempty"`
-	// HasFallen is set once the revisions of the lock have begun anew.
-	HasFallen bool `json:"hasFallen,omitzero"`
+	// FellAt is the time at which the revisions of the lock were last found to have begun anew.
+	FellAt timestamp `json:"fellAt,omitzero"`
 }
 
 // claim is what the grants of one session have said.
@@ -119,7 +119,9 @@ func (c *Component) mutableEvidence() *evidence {
 	return c.Evidence
 }
 
-func (e *evidence) isEmpty() bool { return len(e.Claims)+len(e.Confirms) == 0 && !e.HasFallen }
+func (e *evidence) isEmpty() bool { return len(e.Claims)+len(e.Confirms) == 0 && !e.hasFallen() }
+
+func (e *evidence) hasFallen() bool { return e != nil && e.FellAt != 0 }
 
 // find returns the last claim that matches, or nil. The receiver may be nil.
 func (e *evidence) find(matches func(*claim) bool) *claim {

@@ -470,14 +470,17 @@ func (d *decider) updateOverlappingTermsAlert() {
 			if d.mayFindLapse(o.Since) {
 				return
 			}
-			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, o.describe)
+			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string { return o.describe(d.component) })
 			return
 		}
 	}
 	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
 }
 
-func (o Overlap) describe() string {
+func (o Overlap) describe(c *Component) string {
+	if o.IsGuess && !c.hadTerm(o.Session) {
+		return "the order of terms was not known, so session " + o.Session + " was refused although its holder may be leading"
+	}
 	text := "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
 	if o.IsGuess {
 		text += "; the order of their terms was not known"

@@ -1,6 +1,9 @@
 package view
 
-import "github.com/leadership-journal/journald/policy"
+import (
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
 
 // packedClaim is the claim of the newest term, without what the component has anyway. Where
 // terms end in order that is all the evidence, and this form takes a tenth of the memory.
@@ -57,4 +60,24 @@ func (g *Group) assumeClaim(c *Component) {
 	}
 	since := c.Terms[len(c.Terms)-1]
 	c.Claim = packedClaim{Stated: since, Heard: since, HasLock: len(c.Locks) == 1, IsOver: c.Term == nil || c.Term.Released}
+
+	// Those rules may have let a late grant supersede the true leader.
+	if len(c.handoverState().Stopping) == 0 {
+		return
+	}
+	former := c.Handover.Stopping[len(c.Handover.Stopping)-1]
+	s := c.endedSession(former.Session)
+	if s == nil || s.Ended != c.Epoch || (c.Term != nil && c.Term.Follows() == s.ID) {
+		return
+	}
+	at := timestampOf(former.Closed)
+	c.keepClaim(&claim{Session: s.ID, Candidate: s.Candidate, Stated: at, Heard: at, HadTerm: true})
+	if c.Intent == nil {
+		return
+	}
+	for _, leader := range []*journal.LeaderInfo{c.Intent.Leader, c.Intent.Before} {
+		if leader != nil && leader.Session == s.ID {
+			c.Evidence.keepConfirm(keptConfirm{Leader: *leader, Attempt: lastAttemptOf(s.Attempts, s.Candidate), Sequence: s.Intent, At: at})
+		}
+	}
 }

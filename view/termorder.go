@@ -23,6 +23,7 @@ const (
 	// A holder must report against a higher revision for this long, before revisions count as
 	// fallen. One that was deposed, or whose clock is wrong, needs longestDelay.
 	revisionsFallAfter = 10 * time.Second
+	seriesFallsAfter   = time.Minute // the same for a series of holders
 )
 
 // ruling is the place of a claim beside the newest term.
@@ -47,7 +48,7 @@ func (f *recordApplier) applyReportedGrant(d *journal.Grant) Result {
 
 func (f *recordApplier) applyClaim(d *journal.Grant) Result {
 	c, n := f.component, f.newClaim(d)
-	if c.Evidence == nil || !c.Evidence.HasFallen { // afterwards a late grant may have one of the old revisions
+	if !c.Evidence.hasFallen() { // afterwards a late grant may have one of the old revisions
 		c.recordLockRevision(d.Lock)
 	}
 
@@ -103,7 +104,9 @@ func (f *recordApplier) placeClaim(d *journal.Grant, n, earlier *claim) ruling {
 	switch {
 	case c.hasSeenHigherRevision(&n.Lock):
 		return c.placeLowerRevision(n, earlier, newest)
-	case newest.Session == "", n.hasHigherRevision(newest), c.Evidence.descends(n, newest.Session), f.continuesHolding(d, false):
+	case n.hasHigherRevision(newest) && (!c.Evidence.hasFallen() || n.Stated >= c.Evidence.FellAt): // else it may be an old one
+		return ruling{}
+	case newest.Session == "", c.Evidence.descends(n, newest.Session), f.continuesHolding(d, false):
 		return ruling{}
 	case !n.isBefore(newest), n.showsWrongClock(earlier), f.ignoresTimeOf(n):
 		return ruling{isGuess: true}
@@ -128,7 +131,7 @@ func (n *claim) showsWrongClock(earlier *claim) bool {
 	switch {
 	case earlier == nil:
 		return false
-	case n.namesPredecessor(): // the missing links settle the order when they arrive, so it takes both signs
+	case n.namesPredecessor(), n.hasLock(): // a publisher with evidence is promised more, so it takes both signs
 		return n.keepsPaceWith(earlier) && n.lag() > longestDelay
 	}
 	hasComeAlone := time.Duration(n.Heard-earlier.Heard) >= clockTolerance
@@ -144,7 +147,7 @@ func (n *claim) keepsPaceWith(earlier *claim) bool {
 // group by older rules, since it would not see the refusal, and so never report again.
 func (f *recordApplier) ignoresTimeOf(n *claim) bool {
 	k := f.group.Candidates[n.Candidate]
-	if k == nil || n.namesPredecessor() {
+	if k == nil || n.namesPredecessor() || f.component.Evidence.hasFallen() {
 		return false
 	}
 	return k.mayFoldReleasedRules() || (k.Clock != nil && k.Clock.hasLag(n.lag()) && f.view.time.Sub(k.Clock.HeardAt) > 2*clockTolerance)
@@ -169,11 +172,23 @@ func (c *Component) placeLowerRevision(n, earlier, newest *claim) ruling {
 	}
 	hasInsisted := n.Insists != 0 && time.Duration(n.Heard-n.Insists) >= patience
 	isSecondWord := earlier != nil || n.Follows != newest.Session
-	if hasInsisted || (isSecondWord && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)) {
+	if hasInsisted || c.Evidence.risesAnew(n, newest) || (isSecondWord && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)) {
 		return ruling{isGuess: true, hasFallen: true}
 	}
-	return ruling{refusal: fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
-		"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)}
+	why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
+		"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
+	return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard}
+}
+
+// risesAnew reports whether a claim is the third of rising revisions that insist against the
+// newest term. Short terms show a fall this way, since none lasts until its second report.
+func (e *evidence) risesAnew(n, newest *claim) bool {
+	insists := func(k *claim) bool { return k.Insists > newest.Heard && !k.HadTerm && !k.isFromFuture() }
+	precedes := func(k, next *claim) bool { return insists(k) && next.hasHigherRevision(k) && k.Stated < next.Stated }
+	second := e.find(func(k *claim) bool { return precedes(k, n) })
+	return insists(n) && second != nil && e.find(func(first *claim) bool {
+		return precedes(first, second) && time.Duration(n.Heard-first.Insists) >= seriesFallsAfter
+	}) != nil
 }
 
 // renewClaim notes that the holder of the open term has reported it again.
@@ -196,7 +211,7 @@ func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) Result
 		f.departFromReleasedRules()
 	}
 	if r.hasFallen {
-		c.mutableEvidence().HasFallen, c.knownLock(&n.Lock).Revision = true, n.Lock.Revision
+		c.mutableEvidence().FellAt, c.knownLock(&n.Lock).Revision = n.Heard, n.Lock.Revision
 	}
 	c.recordLockRevision(d.Lock)
 	var attempts []lastConfirmAttempt
@@ -228,7 +243,7 @@ func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) Result
 	}
 	f.endPredecessor(n)
 	if t := c.Term; t != nil {
-		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.HasFallen && n.hasHigherRevision(open) {
+		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.hasFallen() && n.hasHigherRevision(open) {
 			f.markOvertaken()
 		}
 	}

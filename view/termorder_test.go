@@ -10,7 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/replay/verify"
+	"github.com/leadership-journal/journald/replay/whatif"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -33,6 +37,7 @@ type trueHistory struct {
 	deliveries []delivery
 
 	view, released *view.View
+	records        []journal.Record
 }
 
 type delivery struct {
@@ -116,6 +121,7 @@ func (h *trueHistory) deliver() (shown []string) {
 
 func (h *trueHistory) apply(d delivery) view.Result {
 	r := newRecord(h.t, h.view.Sequence()+1, d.at, d.event)
+	h.records = append(h.records, r)
 	result := h.view.Apply(&r)
 	h.t.Logf("%s %s %s %s: %s %s", d.at.Sub(epoch), d.event.ID, journal.SessionOf(d.event.Data), d.event.Time.Sub(epoch), result.Verdict, result.Reason)
 	applyByRules(h.released, 2, r)
@@ -126,6 +132,25 @@ func (h *trueHistory) requireLastLeads() {
 	c, last := h.view.Component("g", "web"), sessionOf(len(h.holders)-1)
 	require.Equal(h.t, "confirmed", c.Phase())
 	require.Equal(h.t, []string{last, last}, []string{c.Term.Session, c.Leader().Session})
+
+	// An auditor finds the same leader, and every decision in order.
+	var confirmed string
+	timeline := replay.NewTimeline(replay.Options{Emit: func(e *replay.Entry) error {
+		if e.Address != "" {
+			confirmed = e.Session
+		}
+		return nil
+	}})
+	for i := range h.records {
+		require.NoError(h.t, timeline.Add(&h.records[i]))
+	}
+	require.Equal(h.t, last, confirmed)
+	_, err := verify.Run(h.t.Context(), sim.Records(h.records), verify.Options{Report: func(v verify.Violation) {
+		require.Fail(h.t, v.Rule, v.Detail)
+	}})
+	require.NoError(h.t, err)
+	_, err = whatif.Run(h.t.Context(), sim.Records(h.records), whatif.Options{})
+	require.NoError(h.t, err)
 }
 
 // reportAgain delivers the leader's next report promptly.
@@ -185,13 +210,17 @@ func TestLimitOfEarlyConfirms(t *testing.T) {
 }
 
 func TestTermFromOlderRulesIsCorrected(t *testing.T) {
-	f := newTestJournalWithRules(t, 5)
-	f.publish("web", &journal.Grant{Candidate: "b", Session: "S2"})
-	f.publish("web", &journal.Confirm{Candidate: "b", Session: "S2", Address: "b", Attempt: 1})
-	f.append("_", "", "projector/p", &journal.Takeover{Instance: "p", Rules: view.Rules})
-	f.publish("web", &journal.Grant{Candidate: "a", Session: "S1"})
-	f.publish("web", &journal.Confirm{Candidate: "a", Session: "S1", Address: "a", Attempt: 1})
-	f.now = f.now.Add(time.Second)
-	f.publish("web", &journal.Grant{Candidate: "b", Session: "S2"})
-	require.Equal(t, "b", f.component("web").Leader().Address)
+	for upgradeAfter := range 2 {
+		f := newTestJournalWithRules(t, 5)
+		for i, name := range []string{"present", "late"} {
+			f.publish("web", &journal.Grant{Candidate: name, Session: name})
+			f.publish("web", &journal.Confirm{Candidate: name, Session: name, Address: name, Attempt: 1})
+			if i == upgradeAfter {
+				f.append("_", "", "projector/p", &journal.Takeover{Instance: "p", Rules: view.Rules})
+			}
+		}
+		f.now = f.now.Add(time.Second)
+		f.publish("web", &journal.Grant{Candidate: "present", Session: "present"})
+		require.Equal(t, "present", f.component("web").Leader().Address)
+	}
 }
