@@ -83,6 +83,17 @@ func (e *evidence) keepConfirm(k keptConfirm) {
 	e.Confirms = keepNewest(e.Confirms, maxKeptConfirms)
 }
 
+// Sequences returns those of the confirmations that may still take effect. The receiver may be nil.
+func (e *evidence) Sequences() (all []uint64) {
+	if e == nil {
+		return nil
+	}
+	for _, k := range e.Confirms {
+		all = append(all, k.Sequence)
+	}
+	return all
+}
+
 func (e *evidence) indexOfConfirm(session, candidate string) int {
 	if e == nil {
 		return -1

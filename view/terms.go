@@ -327,7 +327,7 @@ func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) Result {
 	s := f.component.endedSession(d.Session)
 	isKept := f.keepEarlyConfirm(d)
 	if s == nil && isKept {
-		return f.result(UnknownSession, "the session is not granted yet; the confirmation takes effect if its grant does")
+		return f.result(UnknownSession, "the session was never granted; the confirmation takes effect if its grant arrives")
 	}
 	if s == nil || !s.hadTerm() {
 		return f.result(UnknownSession, "the session was never granted")

@@ -258,9 +258,24 @@ func (b *answerBuilder) addPublishedLeader() {
 	}
 }
 
+// earlyConfirm returns the sequence of the confirmation that has the published address, if
+// a later grant has made it count. Otherwise it returns 0.
+func earlyConfirm(c *view.Component) uint64 {
+	if c.Intent == nil || c.Intent.Sequence != c.Intent.Epoch {
+		return 0
+	}
+	terms, _ := c.TermHistory()
+	for _, t := range terms {
+		if t.Epoch == c.Intent.Epoch && t.Intent < t.Epoch {
+			return t.Intent
+		}
+	}
+	return 0
+}
+
 // addClientLeader adds the leader that clients see, or should see.
 func (b *answerBuilder) addClientLeader(intent *view.Intent) {
-	cited := []citation{{intent.Sequence, "it set the address"}}
+	cited := []citation{{intent.Sequence, "it set the address"}, {earlyConfirm(b.component), "it has the address, and waited for the grant"}}
 	if b.isAdopted(intent.Sequence) {
 		cited = append(cited, citation{b.group.Configured, "journald adopts the leader that the system publishes"})
 	}

@@ -127,6 +127,8 @@ func (f *Fold) referencedRecords() []uint64 {
 		}
 	}
 
+	roots = append(roots, g.Early[f.inquiry.component].Sequences()...)
+
 	// The hold-down of a candidate may come from another component.
 	for _, c := range g.Components {
 		roots = append(roots, componentRecords(c)...)
@@ -141,8 +143,9 @@ func (f *Fold) referencedRecords() []uint64 {
 func componentRecords(c *view.Component) []uint64 {
 	roots := append(alertRecords(c.Alerts), c.Epoch, c.CauseRecord(c.Epoch))
 	if c.Intent != nil {
-		roots = append(roots, c.Intent.Sequence)
+		roots = append(roots, c.Intent.Sequence, earlyConfirm(c))
 	}
+	roots = append(roots, c.Evidence.Sequences()...)
 	if t := c.Term; t != nil {
 		roots = append(roots, t.Held, t.ReleasedBy)
 		if t.Yield != nil {

@@ -63,6 +63,7 @@ func TestChainsOfAllScenarios(t *testing.T) {
 				applied[records[i].Sequence] = v.Apply(&records[i]).Verdict == view.Applied
 			}
 			for component, c := range v.Group("g").Components {
+				applied[earlyConfirm(c)] = true // with its grant
 				a := explainFor(t, records, component, "")
 				checkChain(t, a, applied)
 				checkLeader(t, a, v.Group("g"), c)
