@@ -4,10 +4,8 @@ package k8s_test
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
@@ -32,16 +30,6 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "renewing locks:", err)
 		os.Exit(1)
 	}
-}
-
-// writtenAt is the time of each client's clock.
-func writtenAt() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 123456000, time.UTC) }
-
-func newClient(tb testing.TB, config *rest.Config) *k8s.Client {
-	tb.Helper()
-	c, err := k8s.NewClient(config, k8s.Options{Now: writtenAt, Logger: slog.New(slog.NewTextHandler(tb.Output(), nil))})
-	require.NoError(tb, err)
-	return c
 }
 
 func connect(tb testing.TB, config *rest.Config, spec journal.Target) projector.Target {
