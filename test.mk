@@ -22,7 +22,7 @@ test-processes: export JOURNALD_PLUGINS = $(abspath java)
 test: build ### run the tests that need only Go, in a few minutes
 	@echo 'Testing. Only failures are shown, and bin/test.log has all.'
 	@bin/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
-	@tail -n 1 bin/test.log
+	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
 	@{ failed=0; \
 		$(PLAINTEST) -p 8 ./... || failed=1; \
 		(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
