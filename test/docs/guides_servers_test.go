@@ -79,3 +79,19 @@ func TestTwoTeams(t *testing.T) {
 	s.Follow(page(t, "security", "Two teams"))
 	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
 }
+
+func TestBackup(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Env = append(s.Env, "JOURNALD_ARCHIVE_INTERVAL=200ms")
+	follow(s, "kill %1")
+	s.Follow(page(t, "backup", "Back up"))
+	s.Await("journald status", "Archive: …, 0s behind")
+	follow(s, "kill %2")
+	s.Follow(page(t, "backup", "Check the archive", "Restore a backup"))
+
+	follow(s, "kill %3")
+	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")
+	s.Follow(page(t, "backup", "Damaged files"))
+	s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
+}

@@ -1,3 +1,5 @@
+//go:build servers
+
 package docs_test
 
 import (
