@@ -118,6 +118,7 @@ func openThree(tb testing.TB) []*Log {
 // testOneAndThreeNodes runs a test on a single server and on a cluster.
 func testOneAndThreeNodes(t *testing.T, test func(t *testing.T, l *Log)) {
 	t.Helper()
+	t.Parallel() // a new cluster mostly waits for its elections
 	t.Run("one node", func(t *testing.T) { test(t, open(t, embedded(t.TempDir()))) })
 	t.Run("three nodes", func(t *testing.T) { test(t, openThree(t)[0]) })
 }
