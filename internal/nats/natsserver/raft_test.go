@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// go:linkname compares no types. With another signature in a new nats-server the
+// The linker compares no types. With another signature in a new nats-server the
 // program would still link, and pass wrong arguments.
 func TestSignaturesOfPrivateMethods(t *testing.T) {
 	methods := serverMethods(t)
