@@ -1,13 +1,11 @@
 package archive
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/leadership-journal/journald/journal"
@@ -69,11 +67,7 @@ func (s *Store) CopyToOlder(ctx context.Context, last uint64) error {
 		if next.Sequence > last || next.Sequence <= copied+max(next.Bytes/maxBytesPerRecord, defaultEvery/2) {
 			continue
 		}
-		err := s.readObject(ctx, next, func(stored io.Reader) error {
-			compressed, err := io.ReadAll(stored)
-			if err != nil {
-				return err
-			}
+		err := s.readObject(ctx, next, func(compressed []byte) error {
 			return s.opts.Older.PutSnapshot(ctx, next, compressed)
 		})
 		if errors.Is(err, ErrDamaged) || errors.Is(err, ErrGone) {
@@ -120,5 +114,5 @@ func Pack(v *view.View, last *journal.Record) (_ Snapshot, compressed []byte, _ 
 
 // Unpack returns the view in the compressed content of a snapshot.
 func (s *Snapshot) Unpack(compressed []byte) (*view.View, error) {
-	return s.restore(bytes.NewReader(compressed))
+	return s.restore(compressed)
 }

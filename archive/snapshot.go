@@ -88,9 +88,11 @@ func compressView(v *view.View) (*packedSnapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
-	if err := errors.Join(v.Snapshot(w), w.Close()); err != nil {
+	text := &countingWriter{Writer: w}
+	if err := errors.Join(v.Snapshot(text), w.Close()); err != nil {
 		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
+	pad(&compressed, text.count)
 
 	return &packedSnapshot{
 		Snapshot: Snapshot{
@@ -107,19 +109,54 @@ func compressView(v *view.View) (*packedSnapshot, error) {
 // decompressed. Valid snapshots need less.
 const maxWindow = 64 << 20
 
+// maxText limits the text of a snapshot by its compressed size, since a view has
+// no limit of its own.
+func maxText(compressed int) int64 { return 64<<20 + 500*int64(compressed) }
+
+// pad keeps a text that compresses unusually well within [maxText]. It appends
+// empty skippable frames (RFC 8878, section 3.1.2).
+func pad(compressed *bytes.Buffer, text int64) {
+	for maxText(compressed.Len()) < text {
+		compressed.WriteString("\x50\x2a\x4d\x18\x00\x00\x00\x00")
+	}
+}
+
+type countingWriter struct {
+	io.Writer
+	count int64
+}
+
+func (w *countingWriter) Write(p []byte) (int, error) {
+	w.count += int64(len(p))
+	return w.Writer.Write(p)
+}
+
 // decompress calls read with the decompressed content of stored.
-func decompress(stored io.Reader, read func(io.Reader) error) error {
-	r, err := zstd.NewReader(stored, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+func decompress(stored []byte, read func(io.Reader) error) error {
+	r, err := zstd.NewReader(bytes.NewReader(stored), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
 		return fmt.Errorf("decompress a snapshot: %w", err)
 	}
 	defer r.Close()
+
+	// The first pass only measures, so a refusal takes no memory.
+	limit := maxText(len(stored))
+	size, err := io.Copy(io.Discard, io.LimitReader(r, limit+1))
+	if err != nil {
+		return err
+	}
+	if size > limit {
+		return fmt.Errorf("its %d bytes expand to more than %d", len(stored), limit)
+	}
+	if err := r.Reset(bytes.NewReader(stored)); err != nil {
+		return err
+	}
 	return read(r)
 }
 
 // restore returns the view that a snapshot contains. It returns an error if the
 // view's sequence, time or hash differs from the snapshot's name.
-func (s *Snapshot) restore(stored io.Reader) (v *view.View, err error) {
+func (s *Snapshot) restore(stored []byte) (v *view.View, err error) {
 	err = decompress(stored, func(r io.Reader) error {
 		v, err = view.Restore(r)
 		return err

@@ -193,7 +193,7 @@ func (s *Store) loadNewest(
 }
 
 func (s *Store) load(ctx context.Context, snapshot Snapshot) (v *view.View, err error) {
-	err = s.readObject(ctx, snapshot, func(stored io.Reader) error {
+	err = s.readObject(ctx, snapshot, func(stored []byte) error {
 		v, err = snapshot.restore(stored)
 		return err
 	})
@@ -236,13 +236,15 @@ func (s *Store) leafOf(ctx context.Context, sequence uint64) (string, error) {
 // it. It does not check whether the content matches the snapshot's name.
 func (s *Store) Text(ctx context.Context, snapshot Snapshot) ([]byte, error) {
 	var text bytes.Buffer
-	err := s.readObject(ctx, snapshot, func(stored io.Reader) error {
-		return decompress(stored, func(r io.Reader) error {
-			if _, err := text.ReadFrom(r); err != nil {
-				return fmt.Errorf("%w: %w", ErrDamaged, err)
-			}
-			return nil
+	err := s.readObject(ctx, snapshot, func(stored []byte) error {
+		err := decompress(stored, func(r io.Reader) error {
+			_, err := text.ReadFrom(r)
+			return err
 		})
+		if err != nil {
+			return fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
+		return nil
 	})
 	return text.Bytes(), err
 }
@@ -252,7 +254,7 @@ const secondLookAfter = 500 * time.Millisecond
 
 // readObject downloads a snapshot completely and only then calls read, so an
 // error from read means damaged content rather than a network failure.
-func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.Reader) error) error {
+func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func([]byte) error) error {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 
@@ -261,7 +263,7 @@ func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.
 		if err != nil {
 			return fmt.Errorf("read the snapshot at %d: %w: %w", snapshot.Sequence, journal.ErrArchive, err)
 		}
-		return read(bytes.NewReader(compressed))
+		return read(compressed)
 	}
 
 	var stored bytes.Buffer
@@ -281,7 +283,7 @@ func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func(io.
 
 	switch {
 	case err == nil:
-		err = read(&stored)
+		err = read(stored.Bytes())
 	case errors.Is(err, jetstream.ErrObjectNotFound):
 		err = fmt.Errorf("%w: %w", ErrGone, err)
 	case errors.Is(err, jetstream.ErrDigestMismatch):

@@ -5,13 +5,16 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/leadership-journal/journald/journal"
@@ -29,6 +32,11 @@ const (
 
 	// maxFrameSize leaves room for the largest message of NATS, in base64.
 	maxFrameSize = 96 << 20
+
+	// A header lists at most 129 frames, and a few tiles for each level. A token
+	// takes over 8 bytes of its text on average.
+	maxParts  = 1 << 10
+	maxTokens = maxFrameSize / 8
 
 	headerMagic   = 0x184D2A5A
 	prefixSize    = 8 // the magic number, and the size of the rest of the header
@@ -148,10 +156,7 @@ func (c codec) decodeHeader(o object, text []byte) (*header, error) {
 		return nil, o.damaged("its header was changed or cut off")
 	}
 	var h header
-	text, err := c.decoder.DecodeAll(text[start:size], nil)
-	if err == nil {
-		err = json.Unmarshal(text, &h)
-	}
+	err := h.decode(text[start:size])
 	if h.Version > formatVersion {
 		return nil, fmt.Errorf("%s is of version %d of the format: read it with the journald that wrote it", o.name(), h.Version)
 	}
@@ -172,12 +177,37 @@ func (c codec) decodeHeader(o object, text []byte) (*header, error) {
 		if f.First <= last || (i > 0 && f.First != last+1) || f.Last < f.First || f.Size <= 0 || f.Size > maxFrameSize {
 			return nil, o.damaged("its frames are out of order")
 		}
+		if f.Last-f.First >= frameLength {
+			return nil, o.damaged(fmt.Sprintf("a frame has more than %d records", frameLength))
+		}
 		f.offset, size, last = size, size+f.Size, f.Last
 	}
 	if last != o.last {
 		return nil, o.damaged("its frames do not reach its end")
 	}
 	return &h, nil
+}
+
+// decode parses while it decompresses, so that it stops at the first excess.
+func (h *header) decode(packed []byte) error {
+	r, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxFrameSize))
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return json.UnmarshalRead(io.LimitReader(r, maxFrameSize), h, json.WithUnmarshalers(json.JoinUnmarshalers(
+		atMost[frame](maxParts), atMost[seal.Tile](maxParts), atMost[uint32](maxTokens))))
+}
+
+// atMost refuses a text with too many values of a type, before they take memory.
+func atMost[T any](limit int) *json.Unmarshalers {
+	count := 0
+	return json.UnmarshalFromFunc(func(*jsontext.Decoder, *T) error {
+		if count++; count > limit {
+			return fmt.Errorf("the header has more than %d of them", limit)
+		}
+		return errors.ErrUnsupported // decode it as usual
+	})
 }
 
 // unpack returns the lines of a frame.

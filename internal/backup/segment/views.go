@@ -3,11 +3,15 @@ package segment
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/leadership-journal/journald/archive"
 )
+
+// maxSnapshotSize limits a compressed snapshot. Such a view has millions of components.
+const maxSnapshotSize = 1 << 30
 
 // RefreshSnapshots lists the snapshots.
 func (a *Archive) RefreshSnapshots(ctx context.Context) error {
@@ -32,6 +36,9 @@ func (a *Archive) Snapshots() []archive.Snapshot { return *a.views.Load() }
 
 // GetSnapshot returns the compressed content of a snapshot.
 func (a *Archive) GetSnapshot(ctx context.Context, s archive.Snapshot) ([]byte, error) {
+	if s.Bytes > maxSnapshotSize {
+		return nil, fmt.Errorf("%w: it has more than %d bytes", archive.ErrDamaged, maxSnapshotSize)
+	}
 	return a.get(ctx, viewsFolder+"/"+s.Name(), 0, int64(s.Bytes))
 }
 

@@ -56,6 +56,26 @@ func (o *S3Options) credentials() (*credentials.Credentials, error) {
 	return nil, errors.New("there are no credentials: name their file, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 }
 
+const (
+	// maxAnswer has room for a page of 1,000 keys of 1,024 escaped bytes.
+	maxAnswer = 4 << 20
+
+	// These limit all pages of a listing together.
+	maxObjects   = 1_000_000
+	maxNameBytes = 192 << 20
+)
+
+// limitedTransport limits each answer but an object's content, which Get limits.
+type limitedTransport struct{ http.RoundTripper }
+
+func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := t.RoundTripper.RoundTrip(r)
+	if err == nil && (r.Header.Get("Range") == "" || answer.StatusCode >= http.StatusMultipleChoices) {
+		answer.Body = http.MaxBytesReader(nil, answer.Body, maxAnswer)
+	}
+	return answer, err
+}
+
 type s3 struct {
 	client         *minio.Core
 	bucket, prefix string
@@ -71,6 +91,9 @@ func openS3(location string, o S3Options) (Store, error) {
 	if options.Creds, err = o.credentials(); err != nil {
 		return nil, err
 	}
+	if options.Transport, err = minio.DefaultTransport(options.Secure); err != nil {
+		return nil, err
+	}
 	if ca := cmp.Or(o.CA, o.variable("AWS_CA_BUNDLE")); ca != "" {
 		authorities, err := tlsfile.Files{CA: ca}.Load()
 		if err != nil {
@@ -78,6 +101,7 @@ func openS3(location string, o S3Options) (Store, error) {
 		}
 		options.Transport = tlsfile.NewTransport(http.DefaultTransport.(*http.Transport), authorities)
 	}
+	options.Transport = limitedTransport{options.Transport}
 
 	s := &s3{}
 	s.bucket, s.prefix, _ = strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
@@ -114,11 +138,16 @@ func (s *s3) Get(ctx context.Context, name string, offset, length int64) ([]byte
 }
 
 func (s *s3) List(ctx context.Context, folder string) (objects []Object, _ error) {
+	nameBytes := 0
 	for o := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.key(folder) + "/"}) {
 		if o.Err != nil {
 			return nil, s.describe("list", folder, o.Err)
 		}
-		objects = append(objects, Object{Name: folder + "/" + path.Base(o.Key), Size: o.Size})
+		name := folder + "/" + path.Base(o.Key)
+		if nameBytes += len(name); nameBytes > maxNameBytes || len(objects) == maxObjects {
+			return nil, s.describe("list", folder, fmt.Errorf("it has more than %d objects, or %d MiB of names", maxObjects, maxNameBytes>>20))
+		}
+		objects = append(objects, Object{Name: name, Size: o.Size})
 	}
 	return objects, s.describe("list", folder, ctx.Err()) // the iterator ends in silence then
 }
@@ -130,6 +159,9 @@ func (s *s3) Delete(ctx context.Context, name string) error {
 func (s *s3) describe(action, name string, err error) error {
 	if err == nil {
 		return nil
+	}
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		err = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
 	}
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 		err = fs.ErrNotExist
