@@ -96,11 +96,16 @@ func (n *rebuildNote) streamConfig() jetstream.StreamConfig {
 
 // Rebuild replaces the stream with one that can be cut. It calls save with the
 // last sequence. That must return nil only if it has read all records back from
-// the archive. Rebuild returns when the journal takes events again, or ctx has ended.
+// the archive. Rebuild returns when the journal takes events again. Since no other
+// instance may open the stream, it tries that for 10 s even after ctx has ended.
 func (l *Log) Rebuild(ctx context.Context, save func(ctx context.Context, last uint64) error) error {
 	err := l.endOldStream(ctx, save)
-	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		attemptCtx, cancel := context.WithTimeout(ctx, maxPause)
+	settleCtx, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer giveUp()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(maxPause, giveUp) })
+	defer stop()
+	for range retry.Backoff(settleCtx, minRetryWait, maxRetryWait) {
+		attemptCtx, cancel := context.WithTimeout(settleCtx, maxPause)
 		failure := SettleRebuild(attemptCtx, l.js, l.opts.Instance, l.logger)
 		cancel()
 		if failure == nil {
@@ -114,7 +119,10 @@ func (l *Log) Rebuild(ctx context.Context, save func(ctx context.Context, last u
 
 // endOldStream takes the steps 1 to 4.
 func (l *Log) endOldStream(ctx context.Context, save func(context.Context, uint64) error) error {
-	ctx, cancel := context.WithTimeout(ctx, maxPause)
+	// A stop ends only save. NATS could carry out an abandoned request after its undoing.
+	saveCtx, cancelSave := context.WithTimeout(ctx, maxPause)
+	defer cancelSave()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxPause)
 	defer cancel()
 	old, err := l.js.Stream(ctx, Name)
 	if err != nil || HasRetention(old.CachedInfo()) {
@@ -148,7 +156,7 @@ func (l *Log) endOldStream(ctx context.Context, save func(context.Context, uint6
 		return fmt.Errorf("end the stream; if it is full, raise nats.maxBytes a little: %w", err)
 	}
 	logStep(ctx, l.logger, "ended")
-	if err := save(ctx, ack.Sequence); err != nil {
+	if err := save(saveCtx, ack.Sequence); err != nil {
 		return err
 	}
 	logStep(ctx, l.logger, "archived")
