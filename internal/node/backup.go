@@ -156,7 +156,9 @@ func Restore(ctx context.Context, c Config, r backup.Restore) (sequence uint64, 
 	if r.Key, err = ledger.LoadKey(c.Settings.SealKey(), r.Instance); err != nil {
 		return 0, misconfigured(err)
 	}
-	for _, g := range append([]config.Group{{Policy: c.Settings.Defaults.Policy}}, c.Settings.Groups...) {
+	// `journald run` may have made any new group a managed one since the backup.
+	r.Lease = max(r.Lease, time.Duration(c.Settings.Defaults.Policy.Lease.Duration))
+	for _, g := range c.Settings.Groups {
 		if g.Policy.Election == policy.Managed {
 			r.Lease = max(r.Lease, time.Duration(g.Policy.Lease.Duration))
 		}
