@@ -27,6 +27,7 @@ type activeRun struct {
 	batches chan []journal.Record
 
 	view     *view.View
+	next     uint64 // first sequence that has not been read
 	sealFrom uint64 // first sequence that the sealer needs
 
 	newestSnapshot   uint64    // sequence of the newest snapshot when the run started
@@ -81,7 +82,7 @@ func (r *activeRun) run(programCtx context.Context) error {
 
 // follow reads the journal and passes its records to run.
 func (r *activeRun) follow(ctx context.Context) error {
-	err := r.opts.Log.Follow(ctx, r.view.Sequence()+1, func(batch []journal.Record) error {
+	err := r.opts.Log.Follow(ctx, r.next, func(batch []journal.Record) error {
 		select {
 		case r.batches <- batch:
 			return nil
@@ -99,7 +100,10 @@ func (r *activeRun) follow(ctx context.Context) error {
 // due.
 func (r *activeRun) apply(batch []journal.Record) error {
 	for i := range batch {
-		r.view.Apply(&batch[i])
+		r.next = batch[i].Sequence + 1
+		if batch[i].Sequence > r.view.Sequence() {
+			r.view.Apply(&batch[i])
+		}
 		if batch[i].Sequence > r.newestSnapshot {
 			r.newRecords++
 			r.newRecordBytes += uint64(len(batch[i].Subject) + len(batch[i].Raw))
@@ -242,12 +246,12 @@ func (r *activeRun) sealRest() error {
 		return fmt.Errorf("ask the log for its newest record: %w", err)
 	}
 
-	if r.view.Sequence() < last {
-		err := r.opts.Log.Follow(r.storeCtx, r.view.Sequence()+1, func(batch []journal.Record) error {
+	if r.next <= last {
+		err := r.opts.Log.Follow(r.storeCtx, r.next, func(batch []journal.Record) error {
 			if err := r.apply(batch); err != nil {
 				return err
 			}
-			if r.view.Sequence() >= last {
+			if r.next > last {
 				return errReachedEnd
 			}
 			return nil

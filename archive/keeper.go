@@ -30,7 +30,7 @@ type Sealer interface {
 	// order, together with the view after the last of them. It is also
 	// called about once a second with no records. The view is valid only
 	// during the call. After an error the keeper waits, and starts over
-	// with Begin.
+	// with Begin. With retention the view may at first be ahead of the records.
 	Seal(ctx context.Context, records []journal.Record, v *view.View) error
 
 	// End is called when the instance stops being active or the program
@@ -181,10 +181,14 @@ func (k *Keeper) newRun(ctx context.Context) (*activeRun, error) {
 	}
 
 	r.view, err = k.opts.Store.loadNewest(ctx, snapshots, func(s Snapshot) bool {
-		return r.sealFrom == 0 || s.Sequence < r.sealFrom
+		// After a cut an older one may need lost records, or be one that a restore has refused.
+		return r.sealFrom == 0 || s.Sequence < r.sealFrom || k.opts.Store.isCut(1)
 	})
 	if err != nil {
 		return nil, err
+	}
+	if r.next = r.view.Sequence() + 1; r.sealFrom > 0 {
+		r.next = min(r.next, r.sealFrom)
 	}
 	return r, nil
 }

@@ -15,13 +15,17 @@ import (
 // openArchive returns the content of an archive as an exported file.
 func (p *process) openArchive(ctx context.Context, location string) (io.ReadCloser, error) {
 	file, err := segment.OpenExport(ctx, location, blob.S3Options{Environment: p.env})
-	switch {
-	case errors.Is(err, journal.ErrArchive):
-		return nil, unreachableError(err)
-	case err != nil:
-		return nil, usageError(err)
+	if err != nil {
+		return nil, openArchiveError(err)
 	}
 	return file, nil
+}
+
+func openArchiveError(err error) error {
+	if errors.Is(err, journal.ErrArchive) {
+		return unreachableError(err)
+	}
+	return usageError(err)
 }
 
 // archiveText returns the lines of `journald status` about the archive.

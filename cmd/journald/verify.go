@@ -48,6 +48,7 @@ type verifyCommand struct {
 	// server or the file. It is empty if there is no checkpoint.
 	signer     string
 	violations *violationPrinter
+	archive    *segment.Archive // nil unless --file names one
 }
 
 func newVerify(r *remote) *cobra.Command {

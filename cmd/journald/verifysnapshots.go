@@ -10,6 +10,7 @@ import (
 	"net/url"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/replay/verify"
 	"github.com/leadership-journal/journald/view"
 )
@@ -22,6 +23,9 @@ import (
 // Its hash is returned as a claim, which `journald verify` compares with the
 // state that it computes from the records. An exported file has no snapshots.
 func (v *verifyCommand) snapshotClaims(ctx context.Context) ([]verify.Claim, error) {
+	if v.source.file != "-" && segment.IsLocation(v.source.file) {
+		return v.archivedClaims(ctx)
+	}
 	if v.source.file != "" {
 		return nil, nil
 	}

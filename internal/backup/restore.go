@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -171,8 +170,8 @@ func (r *Restore) readBackup(ctx context.Context) (*segment.Writer, *view.View, 
 	if err := r.Archive.Check(ctx, w.Next(), last, add); err != nil {
 		return nil, nil, err
 	}
-	v := r.newestView(ctx, last)
-	return w, v, r.Archive.Check(ctx, v.Sequence()+1, last, applyTo(v))
+	v, err := r.Archive.View(ctx, r.Logger)
+	return w, v, err
 }
 
 // copySource adds the records that the archive lacks. It reads the source twice, so
@@ -210,29 +209,6 @@ func (r *Restore) copySource(ctx context.Context, w *segment.Writer) error {
 		return err
 	}
 	return w.Flush(ctx)
-}
-
-// newestView returns the newest readable snapshot, or an empty view. A newer version comes
-// first, since an older program may not have known the rules of its records.
-func (r *Restore) newestView(ctx context.Context, last uint64) *view.View {
-	snapshots := slices.SortedStableFunc(slices.Values(r.Archive.Snapshots()), func(a, b archive.Snapshot) int {
-		return view.HashVersion(a.ViewHash) - view.HashVersion(b.ViewHash)
-	})
-	for _, s := range slices.Backward(snapshots) {
-		if s.Sequence > last || !view.Reads(view.HashVersion(s.ViewHash)) {
-			continue
-		}
-		var v *view.View
-		content, err := r.Archive.GetSnapshot(ctx, s)
-		if err == nil {
-			v, err = s.Unpack(content)
-		}
-		if err == nil {
-			return v
-		}
-		r.Logger.WarnContext(ctx, "skipped an invalid snapshot", "sequence", s.Sequence, "error", err)
-	}
-	return view.New()
 }
 
 // awaitLeases returns when every managed leader of the lost journal has stopped,

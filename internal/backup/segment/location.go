@@ -16,9 +16,9 @@ func IsLocation(name string) bool {
 	return blob.IsS3(name) || (err == nil && info.IsDir())
 }
 
-// OpenExport returns the content of an archive as an exported file. If the store
-// can't be listed, the error wraps [journal.ErrArchive].
-func OpenExport(ctx context.Context, location string, options blob.S3Options) (io.ReadCloser, error) {
+// Open returns the listed archive at a location. If the store can't be listed, the
+// error wraps [journal.ErrArchive].
+func Open(ctx context.Context, location string, options blob.S3Options) (*Archive, error) {
 	store, err := blob.Open(location, options)
 	if err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
@@ -32,6 +32,15 @@ func OpenExport(ctx context.Context, location string, options blob.S3Options) (i
 	}
 	if a.Last() == 0 {
 		return nil, fmt.Errorf("%s is a directory or a bucket without an archive", location)
+	}
+	return a, nil
+}
+
+// OpenExport is like [Open], but returns the content as an exported file.
+func OpenExport(ctx context.Context, location string, options blob.S3Options) (io.ReadCloser, error) {
+	a, err := Open(ctx, location, options)
+	if err != nil {
+		return nil, err
 	}
 	r, w := io.Pipe()
 	go func() { w.CloseWithError(a.Export(ctx, w)) }() // it ends when the reader is closed

@@ -3,11 +3,17 @@ package segment
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
+	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/seal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // maxSnapshotSize limits a compressed snapshot. Such a view has millions of components.
@@ -48,4 +54,113 @@ func (a *Archive) PutSnapshot(ctx context.Context, s archive.Snapshot, content [
 		return err
 	}
 	return a.RefreshSnapshots(ctx)
+}
+
+// LoadSnapshot returns the view in a snapshot. The error wraps [archive.ErrDamaged]
+// unless its name fits both its content and the archived record.
+func (a *Archive) LoadSnapshot(ctx context.Context, s archive.Snapshot) (*view.View, error) {
+	isOurs := false
+	err := a.Each(ctx, s.Sequence, s.Sequence, nil, func(batch []journal.Record) error {
+		leaf := seal.Leaf(&batch[0])
+		isOurs = strings.HasSuffix(s.Name(), hex.EncodeToString(leaf[:]))
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !isOurs {
+		return nil, fmt.Errorf("%w: it is of another journal", archive.ErrDamaged)
+	}
+	content, err := a.GetSnapshot(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	return s.Unpack(content)
+}
+
+// UsableSnapshots returns those that a restore tries, in its order. A newer version
+// comes first, since an older program may not have known the rules of its records.
+func (a *Archive) UsableSnapshots() []archive.Snapshot {
+	usable := slices.DeleteFunc(slices.Clone(a.Snapshots()), func(s archive.Snapshot) bool {
+		return s.Sequence > a.Last() || !view.Reads(view.HashVersion(s.ViewHash))
+	})
+	slices.SortFunc(usable, func(a, b archive.Snapshot) int {
+		return cmp.Or(view.HashVersion(b.ViewHash)-view.HashVersion(a.ViewHash), cmp.Compare(b.Sequence, a.Sequence))
+	})
+	return usable
+}
+
+// View returns the view at the end of the last listing. It begins with a snapshot
+// that a checkpoint record confirms, or else with the first record. Only if records
+// are lost does it take a snapshot that is newer than all checkpoints.
+func (a *Archive) View(ctx context.Context, logger *slog.Logger) (*view.View, error) {
+	var unconfirmed *view.View
+	v, snapshots, last := view.New(), a.UsableSnapshots(), a.Last()
+	for _, s := range snapshots {
+		isConfirmed := false
+		loaded, err := a.LoadSnapshot(ctx, s)
+		if err == nil {
+			isConfirmed, err = a.confirm(ctx, loaded, last)
+		}
+		if isConfirmed {
+			v = loaded
+			break
+		}
+		if err != nil {
+			logger.WarnContext(ctx, "skipped an invalid snapshot", "sequence", s.Sequence, "error", err)
+		} else if unconfirmed == nil {
+			unconfirmed = loaded
+		}
+	}
+
+	err := a.advance(ctx, v, last)
+	if _, isLost := errors.AsType[*Damage](err); isLost && unconfirmed != nil {
+		logger.WarnContext(ctx, "relying on a snapshot that no checkpoint follows", "sequence", unconfirmed.Sequence(), "error", err)
+		return unconfirmed, a.advance(ctx, unconfirmed, last)
+	}
+	return v, err
+}
+
+// maxCheckpoints is the number of checkpoints that may confirm a snapshot. One alone
+// could be that of an instance with older rules.
+const maxCheckpoints = 3
+
+// confirm advances a view to a checkpoint record that has its hash. It returns an
+// error if they have others, and false if there is none to compare.
+func (a *Archive) confirm(ctx context.Context, v *view.View, last uint64) (isConfirmed bool, mismatch error) {
+	var checkpoints []*journal.Checkpoint
+	from := v.Sequence()
+	err := a.Each(ctx, from+1, last, []string{journal.Subject("_", "", "checkpoint")}, func(batch []journal.Record) error {
+		for i := range batch {
+			c, ok := batch[i].Event.Data.(*journal.Checkpoint)
+			if ok && batch[i].Err == nil && from <= c.Sequence && c.Sequence < last && len(checkpoints) < maxCheckpoints {
+				checkpoints, from = append(checkpoints, c), c.Sequence
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return false, err
+	}
+	for _, c := range checkpoints {
+		if err := a.advance(ctx, v, c.Sequence); err != nil {
+			return false, err
+		}
+		switch hash := v.Hash(); {
+		case hash == c.ViewHash:
+			return true, nil
+		case view.HashVersion(hash) == view.HashVersion(c.ViewHash):
+			mismatch = fmt.Errorf("%w: it does not lead to the checkpoint of record %d", archive.ErrDamaged, c.Sequence)
+		}
+	}
+	return false, mismatch
+}
+
+func (a *Archive) advance(ctx context.Context, v *view.View, to uint64) error {
+	return a.Check(ctx, v.Sequence()+1, to, func(batch []journal.Record) error {
+		for i := range batch {
+			v.Apply(&batch[i])
+		}
+		return nil
+	})
 }
