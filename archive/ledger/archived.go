@@ -41,7 +41,7 @@ func (s *Store) treeAtCut(ctx context.Context, onTile func(seal.Tile)) (*seal.Tr
 	if err != nil {
 		return nil, err
 	}
-	return seal.Restore(tiles*seal.TileWidth, s.Tiles(ctx), onTile)
+	return s.restoreTree(ctx, tiles*seal.TileWidth, onTile)
 }
 
 // Trim removes the tiles of leaves that the archive has. The bucket allows no deletion,

@@ -165,7 +165,9 @@ func (c *Checker) prepare(ctx context.Context) (err error) {
 			c.lastTile = &t
 		}
 	})
-
+	if err == nil {
+		err = c.opts.Store.skipCut(ctx, c.tree)
+	}
 	if err != nil {
 		return err
 	}

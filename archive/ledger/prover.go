@@ -78,7 +78,7 @@ func (p *Prover) treeOf(ctx context.Context, newest *Signed, minSize uint64) (*s
 	// The store has the hashes in blocks of 256 (tiles). The remainder
 	// comes with the checkpoint.
 	tiledSize := newest.Size - newest.Size%seal.TileWidth
-	tree, err := seal.Restore(tiledSize, p.store.Tiles(ctx), nil)
+	tree, err := p.store.restoreTree(ctx, tiledSize, nil)
 	if err != nil {
 		return nil, err
 	}

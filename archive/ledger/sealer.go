@@ -73,6 +73,7 @@ type Sealer struct {
 
 	tree         *seal.Tree
 	pendingTiles []seal.Tile // complete tiles that are not stored yet
+	base         []byte      // for baseKey; stored with a checkpoint, when the tree is verified
 
 	// unverifiedCheckpoint is the newest stored checkpoint, as long as the
 	// tree has fewer records. Its root is compared when the tree has
@@ -139,11 +140,17 @@ func (s *Sealer) restore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tree, err = seal.Restore(leaves, s.opts.Store.Tiles(ctx), s.addPendingTile)
+	if s.base, err = s.opts.Store.base(ctx); err != nil {
+		return err
+	}
+	s.tree, err = s.opts.Store.restoreTree(ctx, leaves, s.addPendingTile)
 	if errors.Is(err, ErrNone) {
 		s.opts.Logger.WarnContext(ctx, "a tile is missing, sealing the journal from its beginning",
 			"error", err)
 		s.tree, err = s.opts.Store.treeAtCut(ctx, s.addPendingTile)
+	}
+	if err == nil {
+		err = s.opts.Store.skipCut(ctx, s.tree)
 	}
 
 	switch {
@@ -267,6 +274,13 @@ func (s *Sealer) needsCheckpoint(v *view.View) bool {
 // writeCheckpoint signs and stores a checkpoint, and then adds a record of it
 // to the journal.
 func (s *Sealer) writeCheckpoint(ctx context.Context, viewHash string) error {
+	if s.base != nil {
+		if err := s.opts.Store.put(ctx, baseKey, s.base, mustNotExist); err != nil && !errors.Is(err, errWrongRevision) {
+			return err
+		}
+		s.base = nil
+	}
+
 	c := seal.Checkpoint{Size: s.tree.Size(), Root: s.tree.Root(), View: viewHash}
 	note, err := s.opts.Key.Sign(c)
 	if err != nil {

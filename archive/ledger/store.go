@@ -27,10 +27,11 @@ const (
 var ErrNone = errors.New("nothing is sealed there")
 
 // Store keeps the hashes that show whether the journal was changed. They are in
-// a NATS key-value bucket with two kinds of keys:
+// a NATS key-value bucket with these keys:
 //
 //	tile.LEVEL.INDEX  256 hashes of the journal's Merkle tree, written once
 //	checkpoint        the newest signed root of that tree
+//	base              its edge after a restore, written once
 //
 // Every write is a compare-and-swap, so a Store is safe for concurrent use,
 // even by several processes. It needs no Close.

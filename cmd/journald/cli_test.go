@@ -221,6 +221,7 @@ func TestExitCodes(t *testing.T) {
 		"singular":         {[]string{"get", "leader"}, 2, `did you mean "leaders"?`},
 		"swapped letters":  {[]string{"gte", "leaders"}, 2, `did you mean "get"?`},
 		"another's word":   {[]string{"health"}, 2, `did you mean "check"?`},
+		"accept-loss":      {[]string{"accept-loss", "1"}, 2, "has no archive.location"},
 		"restore":          {[]string{"restore"}, 2, "set archive.location and retention.keep"},
 		"no typing error":  {[]string{"elect"}, 2, `unknown command "elect"; see`},
 		"another's noun":   {[]string{"get", "alerts"}, 2, `did you mean "journald check"?`},

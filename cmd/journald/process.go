@@ -177,7 +177,7 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
 		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote), newWait(remote))
 	addCommands("audit", newReport(remote), newReplay(remote), newVerify(remote), newWhatif(remote),
-		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport(), p.newRestore())
+		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport(), p.newRestore(), p.newAcceptLoss())
 	addCommands("operate", newTransfer(remote), newDrain(remote), newExclude(remote), newInclude(remote),
 		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),

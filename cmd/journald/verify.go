@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
@@ -158,6 +159,11 @@ func (v *verifyCommand) readJournal(
 		// A broken stream from a server is not yet evidence of a damaged
 		// journal.
 		return summary, v.explainInterruption(ctx, err, summary.Last)
+	case v.isAcceptedLoss(err):
+		err = v.checkPastLoss(ctx, &summary)
+		return summary, err
+	case errors.Is(err, blob.ErrCold):
+		return summary, unreachableError(err)
 	case errors.Is(err, export.ErrDamaged):
 		v.violations.add(damageViolation(err, summary.Last))
 	default:

@@ -6,11 +6,11 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -56,11 +56,16 @@ type Options struct {
 type Backup struct {
 	opts Options
 
-	writing chan struct{}   // a lock for writer, for which the wait can end
-	writer  *segment.Writer // nil after an error
+	writing  chan struct{}   // a lock for writer, for which the wait can end
+	writer   *segment.Writer // nil after an error
+	warnedAt time.Time       // of the last warning of a writer
 
-	isListed atomic.Bool
-	faults   [tasks]atomic.Pointer[error] // of the last attempt
+	isListed   atomic.Bool
+	isUploaded atomic.Bool                  // the last upload has worked, whatever is wrong with older objects
+	isInDoubt  atomic.Bool                  // a restore may have lost something that it needs
+	faults     [tasks]atomic.Pointer[error] // of the last attempt
+
+	scrubbed int // the hour of the last check; only scrub uses it
 
 	// Only retain uses these.
 	rebuildAfter time.Time
@@ -91,18 +96,7 @@ func (b *Backup) Run(ctx context.Context) error {
 	group.Go(func() { b.repeat(ctx, uploading, b.upload) })
 	group.Go(func() { b.repeat(ctx, retaining, b.retain) })
 
-	// The hour selects the segment, so restarts do not begin anew. A damaged one
-	// is checked until it is repaired.
-	var hour int
-	b.repeat(ctx, scrubbing, func(ctx context.Context) error {
-		if now := int(time.Now().Unix() / int64(scrubInterval.Seconds())); b.faults[scrubbing].Load() == nil {
-			if now == hour || !b.opts.Active() {
-				return nil
-			}
-			hour = now
-		}
-		return b.opts.Archive.Scrub(ctx, hour)
-	})
+	b.repeat(ctx, scrubbing, b.scrub)
 	group.Wait()
 	return nil
 }
@@ -136,10 +130,14 @@ func (b *Backup) upload(ctx context.Context) error {
 	if b.opts.Active() {
 		step = b.catchUp
 	}
-	if err := step(ctx); err != nil {
+	err := step(ctx)
+	if err == nil {
+		err = b.opts.Archive.RefreshSnapshots(ctx)
+	}
+	if b.isUploaded.Store(err == nil); err != nil {
 		return err
 	}
-	return cmp.Or(b.opts.Archive.Missing(max(b.opts.Archive.Last(), b.opts.Log.LastCut())), b.opts.Archive.RefreshSnapshots(ctx))
+	return b.checkListing()
 }
 
 func (b *Backup) list(ctx context.Context) error {
@@ -159,6 +157,7 @@ func (b *Backup) catchUp(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 
+	cut := b.opts.Log.LastCut() // before the listing, which so has that record
 	if err := b.list(ctx); err != nil {
 		return err
 	}
@@ -171,20 +170,32 @@ func (b *Backup) catchUp(ctx context.Context) error {
 		return fmt.Errorf("the archive ends with record %d, and the journal with %d: another journal writes to it", archived, last)
 	}
 
-	w := b.writer
-	if b.writer = nil; w == nil || !w.IsCurrent() {
-		if w, err = b.opts.Archive.NewWriter(ctx, b.opts.Key, b.opts.Log.LastCut()); err != nil {
-			return err
-		}
+	if err := b.checkMounted(cut); err != nil {
+		return err
 	}
-	if err := b.read(ctx, w.Next(), last, func(batch []journal.Record) error { return w.Add(ctx, batch) }); err != nil {
+
+	w := b.writer
+	if b.writer = nil; w != nil && w.IsCurrent() {
+		err = b.feed(ctx, w, last)
+	} else {
+		w, err = b.newWriter(ctx, last)
+	}
+	if err != nil {
 		return err
 	}
 	if err := w.Flush(ctx); err != nil {
 		return err
 	}
 	b.writer = w
+	if err := w.TakeWarning(); err != nil && time.Since(b.warnedAt) > scrubInterval {
+		b.opts.Logger.WarnContext(ctx, "going on past an object of the archive", "error", err)
+		b.warnedAt = time.Now()
+	}
 	return nil
+}
+
+func (b *Backup) feed(ctx context.Context, w *segment.Writer, last uint64) error {
+	return b.read(ctx, w.Next(), last, func(batch []journal.Record) error { return w.Add(ctx, batch) })
 }
 
 var errRangeRead = errors.New("the range was read")
@@ -215,11 +226,13 @@ func (b *Backup) IsPrepared() bool {
 // State describes the archive by its last listing. It does not wait for the store.
 func (b *Backup) State(ctx context.Context) *api.Archive {
 	state := &api.Archive{}
+	var faults []string
 	for i := range b.faults {
-		if err := b.faults[i].Load(); err != nil && state.Fault == "" {
-			state.Fault = strings.ToValidUTF8((*err).Error(), "?")
+		if err := b.faults[i].Load(); err != nil {
+			faults = append(faults, (*err).Error())
 		}
 	}
+	state.Fault = strings.ToValidUTF8(strings.Join(slices.Compact(faults), ". Also: "), "?")
 	if state.Cut = b.opts.Log.LastCut(); !b.isListed.Load() {
 		return state
 	}

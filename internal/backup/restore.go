@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
@@ -98,6 +99,9 @@ func (r *Restore) Run(ctx context.Context) (uint64, error) {
 	if err := w.Flush(ctx); err != nil {
 		return 0, err
 	}
+	if err := w.TakeWarning(); err != nil {
+		r.Logger.WarnContext(ctx, "going on past an object of the archive", "error", err)
+	}
 	r.logStep(ctx, "recorded")
 
 	snapshot, content, err := archive.Pack(v, &records[len(records)-1])
@@ -146,32 +150,45 @@ func (r *Restore) readBackup(ctx context.Context) (*segment.Writer, *view.View, 
 	if err := cmp.Or(r.Archive.Refresh(ctx), r.Archive.RefreshSnapshots(ctx)); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", journal.ErrArchive, err)
 	}
+	w, err := r.writerAtEnd(ctx)
+	if segment.IsDamage(err) && r.Source == nil {
+		r.Logger.WarnContext(ctx, "going on past damage in the archive", "error", err)
+		w, err = r.Archive.NewWriterPastDamage(ctx, r.Key, r.Archive.Last(), r.Archive.TreeAt)
+	}
+	var v *view.View
+	if err == nil {
+		v, err = r.Archive.View(ctx, r.Logger)
+	}
+	if errors.Is(err, blob.ErrCold) {
+		err = fmt.Errorf("%w: %w", journal.ErrArchive, err)
+	} else if d, ok := errors.AsType[*segment.Damage](err); ok && r.Source == nil {
+		err = fmt.Errorf("%w; no snapshot follows, so put it back from a copy", err)
+		if d.Sequence > 1 {
+			err = fmt.Errorf("%w, or restore an older state from a copy of the archive that has only the objects before record %d", err, d.Sequence)
+		}
+	}
+	return w, v, err
+}
+
+// writerAtEnd returns a writer that has the records of the archive and the source.
+func (r *Restore) writerAtEnd(ctx context.Context) (*segment.Writer, error) {
 	// A source replaces missing segments. Without one, a snapshot after them has to do.
 	var lost uint64
-	if err := r.Archive.Missing(r.Archive.Last()); err != nil && r.Source == nil {
+	if err := r.Archive.Missing(0, r.Archive.Last()); err != nil && r.Source == nil {
 		r.Logger.WarnContext(ctx, "the archive is not complete", "error", err)
 		lost = r.Archive.Last()
 	}
 	w, err := r.Archive.NewWriter(ctx, r.Key, lost)
+	if err == nil && r.Source != nil {
+		err = r.copySource(ctx, w)
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	add := func(batch []journal.Record) error { return w.Add(ctx, batch) }
-	if r.Source != nil {
-		if err := r.copySource(ctx, w); err != nil {
-			return nil, nil, err
-		}
+	if r.Archive.Last() == 0 {
+		return nil, errors.New("the archive has no records: check archive.location, or name an exported file")
 	}
-
-	last := r.Archive.Last()
-	if last == 0 {
-		return nil, nil, errors.New("the archive has no records: check archive.location, or name an exported file")
-	}
-	if err := r.Archive.Check(ctx, w.Next(), last, add); err != nil {
-		return nil, nil, err
-	}
-	v, err := r.Archive.View(ctx, r.Logger)
-	return w, v, err
+	return w, r.Archive.Check(ctx, w.Next(), r.Archive.Last(), func(batch []journal.Record) error { return w.Add(ctx, batch) })
 }
 
 // copySource adds the records that the archive lacks. It reads the source twice, so

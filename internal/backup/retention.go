@@ -38,8 +38,14 @@ const (
 
 // retain archives snapshots, and cuts the stream if that is due.
 func (b *Backup) retain(ctx context.Context) error {
-	if !b.opts.Active() || !b.isListed.Load() || b.faults[uploading].Load() != nil || b.faults[scrubbing].Load() != nil {
+	if !b.opts.Active() || !b.isUploaded.Load() {
 		return nil
+	}
+	if b.isInDoubt.Swap(false) {
+		if err := b.ensureRestore(ctx); err != nil {
+			b.isInDoubt.Store(true)
+			return err
+		}
 	}
 	if err := b.opts.Snapshots.CopyToOlder(ctx, b.opts.Archive.Last()); err != nil || b.opts.Keep == 0 {
 		return err
@@ -94,12 +100,16 @@ func (b *Backup) nextCut(ctx context.Context, info *natslog.Info) (uint64, error
 	default:
 		return 0, nil
 	}
-	kept, err := b.opts.Archive.SequenceAt(ctx, before, limit)
+	kept, err := b.opts.Archive.SequenceIn(ctx, before, info.First, limit)
+	b.opts.Archive.Distrust(err)
 	return max(kept, 1) - 1, err
 }
 
 func (b *Backup) cut(ctx context.Context, last uint64) error {
 	if err := b.secure(ctx, b.opts.Log.LastCut()+1, last); err != nil {
+		return err
+	}
+	if err := b.ensureRestore(ctx); err != nil {
 		return err
 	}
 	b.opts.Logger.InfoContext(ctx, "cutting the journal", "step", "secured", "last", last)
@@ -142,6 +152,10 @@ func (b *Backup) rebuild(ctx context.Context) error {
 		secured = last
 	}
 
+	if err := b.ensureRestore(ctx); err != nil {
+		return err
+	}
+
 	b.rebuildPause = min(max(2*b.rebuildPause, minRebuildPause), maxRebuildPause)
 	b.rebuildAfter = time.Now().Add(b.rebuildPause)
 	return b.opts.Log.Rebuild(ctx, func(ctx context.Context, last uint64) error {
@@ -168,14 +182,19 @@ func (b *Backup) checkReaders(ctx context.Context) error {
 }
 
 // secure returns nil if the stream can do without a range of records: the archive
-// returns the same ones and lacks none before them, and an instance can start
-// without it. Every removal of records comes after this (invariant DurableAppend).
+// returns the same ones, and an instance can start without it.
+// Every removal of records comes after this (invariant DurableAppend).
 func (b *Backup) secure(ctx context.Context, from, to uint64) error {
-	if err := cmp.Or(b.opts.Archive.Refresh(ctx), b.opts.Archive.Missing(to)); err != nil {
+	if err := b.opts.Archive.Refresh(ctx); err != nil {
 		return err
+	}
+	// A share that was unmounted during an upload looks pruned too, but has no acceptance.
+	if b.opts.Archive.AcceptedLoss() == 0 && b.opts.Archive.Missing(0, from-1) != nil {
+		return errors.New("it waits until the missing records are back, or their loss is accepted")
 	}
 	archived, live := sha256.New(), sha256.New()
 	if err := b.opts.Archive.Check(ctx, from, to, hashInto(archived)); err != nil {
+		b.opts.Archive.Distrust(err)
 		return err
 	}
 	if err := b.read(ctx, from, to, hashInto(live)); err != nil {

@@ -62,7 +62,7 @@ func (n *Node) MayCreateJournal(ctx context.Context) error {
 	if err := n.segments.Refresh(ctx); err != nil {
 		return fmt.Errorf("the archive may have it, and can't be read: %w", err)
 	}
-	if last := n.segments.Last(); last > 0 {
+	if last := max(n.segments.Last(), n.segments.AcceptedLoss()); last > 0 {
 		return fmt.Errorf("the archive has its records up to %d, and a new one would assign their epochs again; "+
 			"run `journald restore`, or set another archive.location for a new journal", last)
 	}

@@ -1,9 +1,11 @@
 package segment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,13 +35,17 @@ type Archive struct {
 	tiles   *lru.Cache[[2]uint64, []byte] // by level and index
 	frames  *lru.Cache[[32]byte, []byte]  // by checksum
 
-	listed atomic.Pointer[catalog]
-	views  atomic.Pointer[[]archive.Snapshot]
+	listed   atomic.Pointer[catalog]
+	views    atomic.Pointer[[]archive.Snapshot]
+	accepted atomic.Uint64
+
+	mu         sync.Mutex
+	distrusted map[object]bool
 }
 
 // New returns the archive in a store. It seems empty until [Archive.Refresh].
 func New(store blob.Store) (*Archive, error) {
-	a := &Archive{store: store}
+	a := &Archive{store: store, distrusted: map[object]bool{}}
 	a.listed.Store(&catalog{})
 	a.views.Store(&[]archive.Snapshot{})
 	var errs [4]error
@@ -58,6 +64,14 @@ func (a *Archive) get(ctx context.Context, name string, offset, length int64) ([
 	ctx, cancel := withTimeFor(ctx, length)
 	defer cancel()
 	return a.store.Get(ctx, name, offset, length)
+}
+
+func (a *Archive) getPart(ctx context.Context, o object, offset, length int64) ([]byte, error) {
+	content, err := a.get(ctx, o.name(), offset, length)
+	if errors.Is(err, blob.ErrCold) {
+		err = o.damaged(blob.ErrCold)
+	}
+	return content, err
 }
 
 func (a *Archive) put(ctx context.Context, name string, content []byte) error {
@@ -81,6 +95,7 @@ func (a *Archive) remove(ctx context.Context, o object) error {
 // Refresh lists the segments and tails. It ignores other files.
 func (a *Archive) Refresh(ctx context.Context) error {
 	var objects []object
+	var accepted uint64
 	// In this order, because a tail is removed after its segment is stored.
 	for _, folder := range []string{tailsFolder, segmentsFolder} {
 		entries, err := a.list(ctx, folder)
@@ -88,11 +103,13 @@ func (a *Archive) Refresh(ctx context.Context) error {
 			return err
 		}
 		for _, entry := range entries {
+			accepted = max(accepted, parseLoss(entry.Name))
 			if o, ok := parseName(entry.Name); ok {
 				objects = append(objects, o)
 			}
 		}
 	}
+	a.accepted.Store(accepted)
 	a.listed.Store(new(newCatalog(objects)))
 	return nil
 }
@@ -102,32 +119,58 @@ func (a *Archive) catalog() catalog { return *a.listed.Load() }
 // Last returns the newest sequence in the last listing.
 func (a *Archive) Last() uint64 { return a.catalog().last() }
 
-// Missing returns a [Damage] if the last listing lacks a record up to a sequence.
-func (a *Archive) Missing(last uint64) error {
-	_, err := a.catalog().cover(0, last)
-	return err
+// Tails returns the number of tails in the last listing.
+func (a *Archive) Tails() (n int) {
+	for _, o := range a.catalog() {
+		if o.folder == tailsFolder {
+			n++
+		}
+	}
+	return n
 }
 
-// with calls read with the object that covers a sequence. A writer may have
-// replaced that object since the listing, so a failure counts only after a new one.
+// Missing returns a [Damage] if the last listing lacks a record in (after, last].
+func (a *Archive) Missing(after, last uint64) error {
+	return a.catalog().missing(after, last)
+}
+
+// with calls read with an object that covers a sequence. A writer may have replaced
+// that object since the listing, so a failure counts only after a new one.
 func (a *Archive) with(ctx context.Context, sequence uint64, read func(object, *header) error) error {
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
-		var h *header
-		o, err := a.catalog().find(sequence)
-		if err == nil {
-			h, err = a.header(ctx, o)
-		}
-		if err == nil {
-			err = read(o, h)
-		}
+		err := a.withListed(ctx, sequence, read)
 		if attempt == attempts || !(errors.Is(err, export.ErrDamaged) || errors.Is(err, fs.ErrNotExist)) {
 			return err
 		}
-		a.headers.Remove(o)
 		if err := a.Refresh(ctx); err != nil {
 			return err
 		}
+	}
+}
+
+// withListed tries the objects that cover a sequence until one has no damage.
+func (a *Archive) withListed(ctx context.Context, sequence uint64, read func(object, *header) error) error {
+	var first *Damage
+	for left := a.catalog(); ; {
+		o, err := left.find(sequence)
+		if err != nil && first != nil {
+			first.last = min(first.last, left.gapEnd(sequence))
+			return first
+		}
+		if err != nil {
+			return err
+		}
+		h, err := a.header(ctx, o)
+		if err == nil {
+			err = read(o, h)
+		}
+		damage, ok := errors.AsType[*Damage](err)
+		if !ok {
+			return err
+		}
+		a.headers.Remove(o)
+		first, left = cmp.Or(first, damage), left.without([]object{o})
 	}
 }
 
@@ -142,9 +185,9 @@ func (a *Archive) header(ctx context.Context, o object) (h *header, err error) {
 }
 
 func (a *Archive) readHeader(ctx context.Context, o object) (*header, error) {
-	text, err := a.get(ctx, o.name(), 0, usualHeaderSize)
+	text, err := a.getPart(ctx, o, 0, usualHeaderSize)
 	if size := headerSize(text); err == nil && size > usualHeaderSize {
-		text, err = a.get(ctx, o.name(), 0, size)
+		text, err = a.getPart(ctx, o, 0, size)
 	}
 	if err != nil {
 		return nil, err

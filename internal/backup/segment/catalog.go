@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -78,23 +77,25 @@ func (c catalog) find(sequence uint64) (found object, _ error) {
 	}
 	switch {
 	case next == math.MaxUint64:
-		return found, &Damage{Sequence: sequence, Problem: fmt.Sprintf("the segments from record %d on are missing", sequence)}
+		problem := fmt.Sprintf("the segments from record %d on are missing", sequence)
+		return found, &Damage{Sequence: sequence, last: math.MaxInt64, Problem: problem}
 	case next >= sequence:
-		return found, &Damage{Sequence: sequence, Problem: fmt.Sprintf("the segment with the records %d to %d is missing", sequence, next)}
+		problem := fmt.Sprintf("the segment with the records %d to %d is missing", sequence, next)
+		return found, &Damage{Sequence: sequence, last: next, Problem: problem}
 	}
 	return found, nil
 }
 
-// cover returns objects that have the sequences in (after, last], up to the first missing one.
-func (c catalog) cover(after, last uint64) (objects []object, _ error) {
+// missing returns a [Damage] for the first sequence in (after, last] that no object has.
+func (c catalog) missing(after, last uint64) error {
 	for after < last {
 		o, err := c.find(after + 1)
 		if err != nil {
-			return objects, err
+			return err
 		}
-		objects, after = append(objects, o), o.last
+		after = o.last
 	}
-	return objects, nil
+	return nil
 }
 
 // compare returns an error if an object ends with a tree's newest leaf, and names another root.
@@ -110,17 +111,19 @@ func (c catalog) compare(tree *seal.Tree) error {
 	return nil
 }
 
-// Damage is the error for an object that is missing, changed, or of another journal.
-type Damage struct {
-	Sequence uint64 // the first record that it concerns
-	Problem  string
+// without returns the other objects.
+func (c catalog) without(objects []object) catalog {
+	if len(objects) == 0 {
+		return c
+	}
+	return slices.DeleteFunc(slices.Clone(c), func(o object) bool { return slices.Contains(objects, o) })
 }
 
-func (d *Damage) Error() string { return d.Problem }
-
-// Is lets an archive be treated as an exported file.
-func (d *Damage) Is(target error) bool { return target == export.ErrDamaged }
-
-func (o object) damaged(problem any) error {
-	return &Damage{Sequence: o.after + 1, Problem: fmt.Sprintf("%s: %v", o.name(), problem)}
+// gapEnd returns the last sequence of the gap in which a sequence is.
+func (c catalog) gapEnd(sequence uint64) uint64 {
+	end := uint64(math.MaxInt64)
+	for _, o := range c.from(sequence) {
+		end = min(end, o.after)
+	}
+	return max(end, sequence)
 }

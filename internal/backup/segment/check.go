@@ -39,14 +39,40 @@ func (a *Archive) Check(ctx context.Context, from, to uint64, fn func([]journal.
 	return nil
 }
 
-// Scrub checks one segment. Consecutive numbers select all segments in turn.
+// Scrub checks one segment after the accepted loss. Consecutive numbers select all in
+// turn. It leaves gaps to [Archive.Missing].
 func (a *Archive) Scrub(ctx context.Context, number int) error {
-	objects, err := a.catalog().cover(0, a.Last())
-	if err != nil || len(objects) == 0 {
-		return err
+	var ranges [][2]uint64
+	for c, next := a.catalog(), a.AcceptedLoss()+1; next <= c.last(); {
+		if o, err := c.find(next); err == nil {
+			ranges, next = append(ranges, [2]uint64{next, o.last}), o.last+1
+		} else {
+			next = c.gapEnd(next) + 1
+		}
 	}
-	o := objects[number%len(objects)]
-	return a.Check(ctx, o.after+1, o.last, discard)
+	if len(ranges) == 0 {
+		return nil
+	}
+	r := ranges[number%len(ranges)]
+	return a.Check(ctx, r[0], r[1], discard)
+}
+
+// TreeAt returns the tree up to a sequence. It needs only the object with that one.
+func (a *Archive) TreeAt(ctx context.Context, size uint64) (t *seal.Tree, err error) {
+	err = a.with(ctx, size, func(o object, h *header) error {
+		if t, err = seal.Resume(o.after, h.Edge, nil); err != nil {
+			return o.damaged(err)
+		}
+		_, err := a.verify(ctx, o, func(batch []journal.Record) error {
+			for i := 0; i < len(batch) && batch[i].Sequence <= size; i++ {
+				t.AppendRecord(&batch[i])
+			}
+			return nil
+		})
+		t.SkipTo(size)
+		return err
+	})
+	return t, err
 }
 
 func discard([]journal.Record) error { return nil }
@@ -82,11 +108,24 @@ func (a *Archive) download(ctx context.Context, o object) (*download, error) {
 	}
 	end := &h.Frames[len(h.Frames)-1]
 	size := min(end.offset+end.Size, segmentText+2*maxFrameSize)
-	content, err := a.get(ctx, o.name(), 0, size+1)
+	content, err := a.getPart(ctx, o, 0, size+1)
 	if err == nil && int64(len(content)) != end.offset+end.Size {
 		err = o.damaged("it was cut off or extended")
 	}
+	for i := 0; i < len(h.Frames) && err == nil; i++ {
+		f := &h.Frames[i]
+		err = f.checkSum(o, content[f.offset:][:f.Size])
+	}
 	return &download{o, h, content}, err
+}
+
+// verify downloads and checks an object.
+func (a *Archive) verify(ctx context.Context, o object, fn func([]journal.Record) error) (*seal.Tree, error) {
+	d, err := a.download(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return a.check(d, fn)
 }
 
 // check computes an object's header and name again from its records, which it

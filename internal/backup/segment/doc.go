@@ -3,7 +3,8 @@
 //
 //	segments/FIRST-LAST-ROOT.zst   up to 65,536 records
 //	tails/FIRST-LAST-ROOT.zst      newer records, until a larger object has them
-//	views/NAME                     snapshots of the view, which only save time
+//	views/NAME                     snapshots of the view, with which a restore begins
+//	tails/lost-up-to-LAST          an operator has accepted the loss of records
 //
 // ROOT is the Merkle root of the journal up to LAST. So two writers of one journal
 // agree on the names, and no store needs a conditional write. Each object

@@ -210,10 +210,17 @@ func atMost[T any](limit int) *json.Unmarshalers {
 	})
 }
 
+func (f *frame) checkSum(o object, packed []byte) error {
+	if sha256.Sum256(packed) != f.SHA256 {
+		return o.damaged(fmt.Sprintf("the records %d to %d were changed or cut off", f.First, f.Last))
+	}
+	return nil
+}
+
 // unpack returns the lines of a frame.
 func (c codec) unpack(o object, f *frame, packed []byte) ([]byte, error) {
-	if sha256.Sum256(packed) != f.SHA256 {
-		return nil, o.damaged(fmt.Sprintf("the records %d to %d were changed or cut off", f.First, f.Last))
+	if err := f.checkSum(o, packed); err != nil {
+		return nil, err
 	}
 	text, err := c.decoder.DecodeAll(packed, nil)
 	if err != nil {

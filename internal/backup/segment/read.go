@@ -3,6 +3,7 @@ package segment
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -68,7 +69,7 @@ func (a *Archive) lines(ctx context.Context, o object, f *frame) ([]byte, error)
 	if text, ok := a.frames.Get(f.SHA256); ok {
 		return text, nil
 	}
-	text, err := a.get(ctx, o.name(), f.offset, f.Size)
+	text, err := a.getPart(ctx, o, f.offset, f.Size)
 	if err == nil {
 		text, err = a.codec.unpack(o, f, text)
 	}
@@ -81,7 +82,22 @@ func (a *Archive) lines(ctx context.Context, o object, f *frame) ([]byte, error)
 // SequenceAt returns the first sequence at or after a time, or to+1 if there is
 // none up to that. It assumes that times rise from one segment to the next.
 func (a *Archive) SequenceAt(ctx context.Context, at time.Time, to uint64) (uint64, error) {
-	low, high := uint64(1), to+1
+	found, err := a.SequenceIn(ctx, at, 1, to)
+	for {
+		damage, ok := errors.AsType[*Damage](err)
+		if !ok || damage.last >= to {
+			return found, err
+		}
+		// The damage does not matter if a record after it is still too old.
+		if found, err = a.SequenceIn(ctx, at, damage.last+1, to); found == damage.last+1 {
+			return 0, damage
+		}
+	}
+}
+
+// SequenceIn is like [Archive.SequenceAt], but returns at least from.
+func (a *Archive) SequenceIn(ctx context.Context, at time.Time, from, to uint64) (uint64, error) {
+	low, high := from, to+1
 	for low < high {
 		err := a.with(ctx, low+(high-low)/2, func(o object, h *header) error {
 			switch i := slices.IndexFunc(h.Frames, func(f frame) bool { return !f.Newest.Before(at) }); i {
@@ -102,7 +118,7 @@ func (a *Archive) SequenceAt(ctx context.Context, at time.Time, to uint64) (uint
 		return to + 1, nil
 	}
 
-	batch, last, err := a.nextFrame(ctx, high, to, nil)
+	batch, last, err := a.nextFrame(ctx, max(from, high), to, nil)
 	if i := slices.IndexFunc(batch, func(r journal.Record) bool { return !r.Time.Before(at) }); i >= 0 {
 		last = batch[i].Sequence - 1
 	}

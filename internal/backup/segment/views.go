@@ -95,8 +95,12 @@ func (a *Archive) UsableSnapshots() []archive.Snapshot {
 // are lost does it take a snapshot that is newer than all checkpoints.
 func (a *Archive) View(ctx context.Context, logger *slog.Logger) (*view.View, error) {
 	var unconfirmed *view.View
+	var lost error // after a snapshot
 	v, snapshots, last := view.New(), a.UsableSnapshots(), a.Last()
 	for _, s := range snapshots {
+		if d, ok := errors.AsType[*Damage](lost); ok && s.Sequence <= d.last {
+			continue
+		}
 		isConfirmed := false
 		loaded, err := a.LoadSnapshot(ctx, s)
 		if err == nil {
@@ -106,15 +110,20 @@ func (a *Archive) View(ctx context.Context, logger *slog.Logger) (*view.View, er
 			v = loaded
 			break
 		}
-		if err != nil {
+		if IsDamage(err) {
+			lost = err
+		} else if err != nil {
 			logger.WarnContext(ctx, "skipped an invalid snapshot", "sequence", s.Sequence, "error", err)
 		} else if unconfirmed == nil {
 			unconfirmed = loaded
 		}
 	}
 
-	err := a.advance(ctx, v, last)
-	if _, isLost := errors.AsType[*Damage](err); isLost && unconfirmed != nil {
+	err := lost
+	if lost == nil || v.Sequence() > 0 {
+		err = a.advance(ctx, v, last)
+	}
+	if IsDamage(err) && unconfirmed != nil {
 		logger.WarnContext(ctx, "relying on a snapshot that no checkpoint follows", "sequence", unconfirmed.Sequence(), "error", err)
 		return unconfirmed, a.advance(ctx, unconfirmed, last)
 	}

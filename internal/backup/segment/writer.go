@@ -26,6 +26,10 @@ type Writer struct {
 	known   catalog // the listing at the start, with this writer's changes
 	tree    *tree
 
+	distrusted []object        // known ones whose records are stored again
+	surplus    map[object]bool // tails that a checked object contains
+	warning    error
+
 	// previous is the leaf of the last record before the open segment, until Add
 	// has compared it.
 	previous *tlog.Hash
@@ -44,40 +48,95 @@ type openFrame struct {
 	packed []byte
 }
 
-// NewWriter returns a writer that continues the segments of the last listing. If
-// one is missing after the sequence cut, it begins there, and writes it again.
-func (a *Archive) NewWriter(ctx context.Context, key *seal.Key, cut uint64) (w *Writer, err error) {
-	w = &Writer{archive: a, key: key, known: a.catalog()}
-	var newest object
-	for _, o := range w.known {
-		if o.folder == segmentsFolder && (o.after == newest.last || newest.last < cut) {
+// continued returns the segment after which a writer begins: the newest, unless one
+// before it is missing or distrusted, and has records after the sequence cut.
+func (a *Archive) continued(c catalog, cut uint64) (newest object) {
+	for _, o := range c.without(a.distrustedIn(c)) {
+		if o.folder == segmentsFolder && o.after <= max(newest.last, cut) {
 			newest = o
 		}
 	}
+	return newest
+}
 
-	end := seal.NewTree(nil)
-	if newest.last > 0 {
-		d, err := a.download(ctx, newest)
-		if err != nil {
-			return nil, err
+// NewWriter returns a writer that continues the segments of the last listing. If
+// one is missing after the sequence cut, it begins there, and writes it again.
+func (a *Archive) NewWriter(ctx context.Context, key *seal.Key, cut uint64) (*Writer, error) {
+	known := a.catalog()
+	newest := a.continued(known, cut)
+	if newest.last == 0 {
+		return a.writerAfter(ctx, key, known, seal.NewTree(nil))
+	}
+	var previous tlog.Hash
+	end, err := a.verify(ctx, newest, func(batch []journal.Record) error {
+		previous = seal.Leaf(&batch[len(batch)-1])
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	w, err := a.writerAfter(ctx, key, known, end)
+	if err != nil {
+		return nil, err
+	}
+	w.previous = &previous
+	w.removeTailsIn(ctx, newest)
+	return w, nil
+}
+
+// NewWriterPastDamage is like [Archive.NewWriter], but reads no segment and needs no
+// record up to cut. It gets the tree with which it begins from treeAt.
+func (a *Archive) NewWriterPastDamage(
+	ctx context.Context, key *seal.Key, cut uint64, treeAt func(context.Context, uint64) (*seal.Tree, error),
+) (*Writer, error) {
+	known := a.catalog()
+	start, err := treeAt(ctx, max(cut, a.continued(known, cut).last))
+	if err != nil {
+		return nil, err
+	}
+	if err := known.compare(start); err != nil {
+		return nil, err
+	}
+	return a.writerAfter(ctx, key, known, start)
+}
+
+// writerAfter checks the tails on which the writer would rely, since an earlier
+// writer may have failed to read one back.
+func (a *Archive) writerAfter(ctx context.Context, key *seal.Key, known catalog, start *seal.Tree) (w *Writer, err error) {
+	w = &Writer{archive: a, key: key, known: known, surplus: map[object]bool{}}
+	for next := start.Size() + 1; next <= known.last(); {
+		trusted := known.without(a.distrustedIn(known))
+		o, missing := trusted.find(next)
+		if missing != nil || o.folder != tailsFolder {
+			next = max(o.last, trusted.gapEnd(next)) + 1
+			continue
 		}
-		end, err = a.check(d, func(batch []journal.Record) error {
-			w.previous = new(seal.Leaf(&batch[len(batch)-1]))
-			return nil
-		})
-		if err == nil {
-			err = w.removeTailsIn(ctx, newest)
-		}
-		if err != nil {
+		switch _, err := a.download(ctx, o); {
+		case IsDamage(err):
+			a.Distrust(err)
+			w.warning = err
+		case err != nil:
 			return nil, err
+		default:
+			next = o.last + 1
 		}
 	}
-	w.tree, err = resumeTree(end.Size(), end.Edge())
+	w.distrusted = a.distrustedIn(known)
+	w.tree, err = resumeTree(start.Size(), start.Edge())
 	return w, err
 }
 
-// IsCurrent reports whether the last listing shows no changes by others.
-func (w *Writer) IsCurrent() bool { return slices.Equal(w.known, w.archive.catalog()) }
+// IsCurrent reports whether there are no changes by others in the last listing, and no new damage.
+func (w *Writer) IsCurrent() bool {
+	isNew := func(o object) bool { return !slices.Contains(w.distrusted, o) }
+	return slices.Equal(w.known, w.archive.catalog()) && !slices.ContainsFunc(w.archive.distrustedIn(w.known), isNew)
+}
+
+// TakeWarning returns, once, the last failure past which the writer has gone on.
+func (w *Writer) TakeWarning() (err error) {
+	err, w.warning = w.warning, nil
+	return err
+}
 
 // Next returns the sequence from which Add needs the records. At first that
 // includes archived ones, which show whether the archive is of the same journal.
@@ -156,8 +215,9 @@ func (w *Writer) endSegment(ctx context.Context) error {
 // Flush stores the added records that the archive lacks, as a tail. That begins
 // with a frame, so it replaces the tail before it until the frame is full.
 func (w *Writer) Flush(ctx context.Context) error {
+	trusted := w.known.without(w.distrusted)
 	for i, f := range w.frames {
-		if _, missing := w.known.cover(f.after, f.Last); missing != nil {
+		if trusted.missing(f.after, f.Last) != nil {
 			return w.store(ctx, tailsFolder, w.frames[i:])
 		}
 	}
@@ -166,26 +226,32 @@ func (w *Writer) Flush(ctx context.Context) error {
 
 func (w *Writer) store(ctx context.Context, folder string, frames []*openFrame) error {
 	o := object{folder: folder, after: frames[0].after, last: w.tree.Size(), root: w.tree.Root()}
-	if slices.Contains(w.known, o) {
+	isListed := slices.Contains(w.known, o)
+	if isListed && !slices.Contains(w.distrusted, o) {
 		return nil
 	}
 	content, err := w.encode(o, frames)
 	if err == nil {
 		err = w.archive.put(ctx, o.name(), content)
 	}
+	if err != nil && isListed && folder == segmentsFolder {
+		w.warning = err // a locked bucket refuses the repair, and still takes new records
+		return nil
+	}
 	if err != nil {
 		return err
 	}
 
-	d, err := w.archive.download(ctx, o)
-	if err == nil {
-		_, err = w.archive.check(d, discard)
-	}
-	if err != nil {
+	w.archive.headers.Remove(o)
+	if _, err := w.archive.verify(ctx, o, discard); err != nil {
+		w.archive.Distrust(err)
 		return fmt.Errorf("read back: %w", err)
 	}
+	w.archive.trust(o)
 	w.known = newCatalog(append(slices.Clone(w.known), o))
-	return w.removeTailsIn(ctx, o)
+	w.distrusted = catalog(w.distrusted).without([]object{o})
+	w.removeTailsIn(ctx, o)
+	return nil
 }
 
 func (w *Writer) encode(o object, frames []*openFrame) ([]byte, error) {
@@ -203,19 +269,28 @@ func (w *Writer) encode(o object, frames []*openFrame) ([]byte, error) {
 	return slices.Concat(parts...), err
 }
 
+// maxRefusals limits the futile requests to a locked bucket for each upload.
+const maxRefusals = 3
+
 // removeTailsIn removes the tails that an object contains. The caller has checked
-// that object, and so has compared their roots.
-func (w *Writer) removeTailsIn(ctx context.Context, o object) error {
+// that object, and so has compared their roots. Those that stay are tried again
+// with the next object.
+func (w *Writer) removeTailsIn(ctx context.Context, o object) {
 	var kept catalog
+	refusals := 0
 	for _, other := range w.known {
 		isSkipped := other.last < o.last && o.last-other.last > segmentLength // a late tail of a journal that was restored since
-		if other == o || other.folder != tailsFolder || other.after < o.after || other.last > o.last || isSkipped {
+		if other != o && other.folder == tailsFolder && other.after >= o.after && other.last <= o.last && !isSkipped {
+			w.surplus[other] = true
+		}
+		if !w.surplus[other] || refusals == maxRefusals {
 			kept = append(kept, other)
 		} else if err := w.archive.remove(ctx, other); err != nil {
-			return err
+			kept, refusals, w.warning = append(kept, other), refusals+1, err
+		} else {
+			delete(w.surplus, other)
 		}
 	}
 	w.known = kept
 	w.archive.listed.Store(&kept)
-	return nil
 }

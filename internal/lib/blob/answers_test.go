@@ -1,6 +1,7 @@
 package blob_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -36,4 +37,11 @@ func TestOnlyContentMayBeLarge(t *testing.T) {
 	content, err := store.Get(t.Context(), "tails/1", 0, 6<<20)
 	require.NoError(t, err)
 	require.Len(t, content, len(body))
+}
+
+func TestColdIsNotDenied(t *testing.T) {
+	for code, isCold := range map[string]bool{"InvalidObjectState": true, "AccessDenied": false} {
+		_, err := storeAnswering(t, http.StatusForbidden, "<Error><Code>"+code+"</Code></Error>").Get(t.Context(), "tails/1", 0, 1)
+		require.Equal(t, isCold, errors.Is(err, blob.ErrCold), err)
+	}
 }

@@ -3,8 +3,12 @@ package blob
 
 import (
 	"context"
+	"errors"
 	"strings"
 )
+
+// ErrCold means that an object is in a storage class such as Glacier.
+var ErrCold = errors.New("it is in cold storage, and has to be thawed before it can be read")
 
 // Store has objects with names such as folder/name. It is safe for concurrent
 // use, also by several processes. A read sees every write that has returned.

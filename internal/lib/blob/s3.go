@@ -163,9 +163,12 @@ func (s *s3) describe(action, name string, err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		err = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
 	}
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+	switch code := minio.ToErrorResponse(err).Code; {
+	case code == minio.NoSuchKey:
 		err = fs.ErrNotExist
-	} else if errors.Is(err, fs.ErrNotExist) {
+	case code == "InvalidObjectState":
+		err = ErrCold
+	case errors.Is(err, fs.ErrNotExist):
 		err = errors.New(err.Error()) // a local file is missing, such as that of the credentials, and not the object
 	}
 	return fmt.Errorf("%s s3://%s/%s: %w", action, s.bucket, s.key(name), err)

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/node"
+)
+
+func (p *process) newAcceptLoss() *cobra.Command {
+	var file string
+	var startOver bool
+	c := &cobra.Command{
+		Use:   "accept-loss SEQUENCE",
+		Short: "Accept that the archive has lost old records",
+		Long: "Note in the archive of the configuration that records up to SEQUENCE may be gone for\n" +
+			"good. `journald status` names the sequence. All instances then stop reporting that loss,\n" +
+			"and retention goes on. Nothing is removed, and journald may keep running.",
+		Example: "  journald accept-loss 65536 --config journald.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			last, err := strconv.ParseUint(args[0], 10, 63)
+			if err != nil || last == 0 {
+				return usageError(fmt.Errorf("%q is not the sequence of a record", args[0]))
+			}
+			effective, err := config.Load(p.configSources(c, file))
+			if err != nil {
+				return fmt.Errorf("invalid configuration: %w", err)
+			}
+			return p.acceptLoss(c.Context(), &effective.Archive, last, startOver)
+		},
+	}
+	addConfigFlags(c, &file)
+	c.Flags().BoolVar(&startOver, "start-over", false, "accept it even if the archive has no later record")
+	return c
+}
+
+func (p *process) acceptLoss(ctx context.Context, settings *config.Archive, last uint64, startOver bool) error {
+	if !settings.IsOn() {
+		return usageError(errors.New("the configuration has no archive.location; name that of the server with --config"))
+	}
+	a, err := node.OpenSegments(settings, p.env)
+	if err != nil {
+		return usageError(err)
+	}
+	if err := a.Refresh(ctx); err != nil {
+		return unreachableError(err)
+	}
+	if last >= a.Last() && !startOver {
+		return usageError(fmt.Errorf("%s has no record after %d: check the sequence, and that its share is mounted; "+
+			"if all of it is gone for good, add --start-over", settings.Location, last))
+	}
+	if err := a.AcceptLoss(ctx, last); err != nil {
+		return unreachableError(err)
+	}
+	fmt.Fprintf(p.err, "Accepted: the archive may lack records up to %d.\n", last)
+	return nil
+}
