@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -61,7 +62,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 
 	notes := causeRecords{}
 	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before, notes)
-	if err != nil {
+	if page.OlderLost = errors.Is(err, api.ErrLost); err != nil && !page.OlderLost {
 		return err
 	}
 	if len(terms) > limit {
@@ -151,7 +152,7 @@ func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session, no
 	for _, t := range terms {
 		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended, notes[t.Epoch])
 	}
-	found, err := s.service.ReadRecordsBySequence(ctx, wanted)
+	found, err := s.service.ReadKeptRecords(ctx, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +192,9 @@ func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session, no
 		}
 		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
 		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
-		if t.Ended != 0 {
+		if _, isKept := found[t.Ended]; t.Ended != 0 && !isKept {
+			described[i].Reason = "not known: the record is lost"
+		} else if t.Ended != 0 {
 			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
 			var ending words.Ending
 			ending.AddEnd(found[t.Ended].Event.Data, func(sequence uint64) journal.Data { return causes[sequence].Event.Data })
@@ -213,7 +216,7 @@ func (s *Server) readCauses(
 			wanted = append(wanted, d.Cause...)
 		}
 	}
-	causes, err := s.service.ReadRecordsBySequence(ctx, wanted)
+	causes, err := s.service.ReadKeptRecords(ctx, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +226,7 @@ func (s *Server) readCauses(
 			wanted = append(wanted, d.Cause...)
 		}
 	}
-	orders, err := s.service.ReadRecordsBySequence(ctx, wanted)
+	orders, err := s.service.ReadKeptRecords(ctx, wanted)
 	maps.Copy(causes, orders)
 	return causes, err
 }

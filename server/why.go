@@ -74,7 +74,7 @@ func (s *Server) explainLeader(
 		return answer, err
 	}
 	readRecords := func(sequences []uint64) (map[uint64]journal.Record, error) {
-		return s.service.ReadRecordsBySequence(ctx, sequences)
+		return s.service.ReadKeptRecords(ctx, sequences)
 	}
 
 	answer, err := inquiry.Ask(tryExplain, readRecords)

@@ -187,6 +187,9 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) (al
 		}
 
 		all = append(all, page.Terms...)
+		if page.OlderLost {
+			fmt.Fprintf(g.err, "%s: older terms are not known, because the archive has lost records.\n", printable(group+"/"+component))
+		}
 
 		cursor = page.Next
 		limitReached := g.limit > 0 && len(all) >= g.limit

@@ -367,6 +367,9 @@ type History struct {
 	// They are the newest record in that state, and the moment that it shows.
 	Sequence uint64    `json:"sequence,omitzero"`
 	AsOf     time.Time `json:"asOf,omitzero"`
+
+	// OlderLost is set on the last page if older terms are not known.
+	OlderLost bool `json:"olderLost,omitzero"`
 }
 
 // Diff compares the content of the targets with the view.

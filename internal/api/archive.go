@@ -1,8 +1,13 @@
 package api
 
 import (
+	"errors"
+
 	"github.com/leadership-journal/journald/policy"
 )
+
+// ErrLost means that the archive has lost records, and an operator has accepted that.
+var ErrLost = errors.New("that history is not known: the archive has lost its records for good")
 
 // Archive is the state of the continuous backup.
 type Archive struct {

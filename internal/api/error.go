@@ -117,6 +117,8 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 	case errors.Is(err, journal.ErrHole):
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return NewError(http.StatusInternalServerError, "journal-hole", err.Error())
+	case errors.Is(err, ErrLost):
+		return NewError(http.StatusGone, "history-lost", ErrLost.Error()+"; ask about a later time")
 	case errors.Is(err, journal.ErrArchive) && ctx.Err() == nil:
 		logger.ErrorContext(ctx, "request failed", "error", err)
 		return NewError(http.StatusServiceUnavailable, "unavailable",

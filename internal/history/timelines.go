@@ -2,9 +2,11 @@ package history
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
@@ -234,6 +236,10 @@ func (t *Timelines) extendBackward(ctx context.Context, index *timeline.Index, f
 		}
 		return nil
 	})
+	if errors.Is(err, api.ErrLost) {
+		index.StopGrowing()
+		return nil
+	}
 	if err == nil {
 		index.Prepend(older)
 	}

@@ -91,6 +91,12 @@ func (s *Verdicts) verdictsOn(ctx context.Context, page []journal.Record) (map[u
 	}
 
 	v, err := s.Views.borrow(ctx, page[0].Sequence-1)
+	if errors.Is(err, api.ErrLost) {
+		for i := range page {
+			verdicts[page[i].Sequence] = replayedVerdict{Reason: "the verdict is unknown: records before it are lost"}
+		}
+		return verdicts, nil
+	}
 	if err != nil {
 		return nil, err
 	}

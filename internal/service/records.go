@@ -154,6 +154,15 @@ const maxParallelRecordReads = 8
 // concurrently, and returns them by sequence. It skips duplicates, and also 0,
 // which the view uses for "no such record".
 func (s *Service) ReadRecordsBySequence(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
+	return s.readRecords(ctx, sequences, false)
+}
+
+// ReadKeptRecords is like [Service.ReadRecordsBySequence], but leaves out those that are lost for good.
+func (s *Service) ReadKeptRecords(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
+	return s.readRecords(ctx, sequences, true)
+}
+
+func (s *Service) readRecords(ctx context.Context, sequences []uint64, skipLost bool) (map[uint64]journal.Record, error) {
 	wanted := slices.Compact(slices.Sorted(slices.Values(sequences)))
 	if len(wanted) > 0 && wanted[0] == 0 {
 		wanted = wanted[1:]
@@ -176,6 +185,9 @@ func (s *Service) ReadRecordsBySequence(ctx context.Context, sequences []uint64)
 		wg.Go(func() {
 			for n := worker; n < len(wanted) && errs[worker] == nil; n += maxParallelRecordReads {
 				batches[n], errs[worker] = s.paced.Read(ctx, wanted[n], 1)
+				if skipLost && errors.Is(errs[worker], api.ErrLost) {
+					errs[worker] = nil
+				}
 			}
 		})
 	}

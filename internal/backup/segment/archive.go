@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/replay/export"
 )
@@ -140,6 +142,9 @@ func (a *Archive) with(ctx context.Context, sequence uint64, read func(object, *
 	const attempts = 3
 	for attempt := 1; ; attempt++ {
 		err := a.withListed(ctx, sequence, read)
+		if errors.Is(err, export.ErrDamaged) && sequence <= a.AcceptedLoss() {
+			return fmt.Errorf("%w: %w", api.ErrLost, err)
+		}
 		if attempt == attempts || !(errors.Is(err, export.ErrDamaged) || errors.Is(err, fs.ErrNotExist)) {
 			return err
 		}

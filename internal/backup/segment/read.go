@@ -89,8 +89,9 @@ func (a *Archive) SequenceAt(ctx context.Context, at time.Time, to uint64) (uint
 			return found, err
 		}
 		// The damage does not matter if a record after it is still too old.
+		cause := err
 		if found, err = a.SequenceIn(ctx, at, damage.last+1, to); found == damage.last+1 {
-			return 0, damage
+			return 0, cause
 		}
 	}
 }

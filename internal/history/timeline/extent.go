@@ -47,6 +47,13 @@ func (e Extent) StartsBefore(p replay.Position) bool {
 	return e.Start == 0 || p.Sequence > e.Start || p.Time.After(e.StartTime)
 }
 
+// StopGrowing notes that the history before the index is not known.
+func (x *Index) StopGrowing() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.isFull = true
+}
+
 // Prepend extends x backward with the entries of older, which must end where x
 // starts and must not be used afterwards. If x has dropped entries while older
 // was being built, the two no longer meet, and Prepend does nothing.

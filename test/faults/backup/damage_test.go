@@ -73,7 +73,15 @@ func TestBackupGoesOnPastADamagedObject(t *testing.T) {
 	require.NoError(t, os.Truncate(s.cutTwoTails(), 2000))
 	s.restart()
 	s.cut()
+	s.fails("can't be read", "history", "old/c")
 	s.acceptLoss()
+	s.awaitOutput("veteran", "history", "old/c")
+	require.Contains(t, s.run("history", "g/c"), "older terms are not known")
+	require.Contains(t, s.run("why", "old/c"), "veteran")
+	require.Contains(t, s.run("get", "events", "--from", "seq:1300", "--to", "seq:1301", "-o", "json"), "are lost")
+	s.fails("not known", "get", "leaders", "--at", "seq:500")
+	s.fails("not known", "export")
+	s.fails("lacks the time before", "report")
 	s.restoreThePresent()
 }
 
