@@ -37,7 +37,7 @@ func (m *Model) needsLeader(c *component) bool { return c.intent != nil || m.has
 // noteLapse dates the downtime by the holder's last renewal.
 func (c *component) noteLapse(renewed time.Time) {
 	if t := c.term; c.leaderlessSince.IsZero() {
-		c.leaderlessSince = latestTime(renewed, t.beganAt, t.confirmedAt)
+		c.leaderlessSince = latestTime(renewed, t.beganAt, t.workingSince)
 	}
 }
 
@@ -48,7 +48,7 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 	case d.Lease != nil:
 		c.noteLapse(cmp.Or(d.Lease.Proven, d.Lease.Renewed))
 		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released)
-	case c.loss.isLapse && !t.confirmed: // the downtime is still that of the holder before
+	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
 		c.loss.isOrderly, c.loss.isLapse = true, false
 	}

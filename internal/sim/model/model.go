@@ -90,7 +90,7 @@ type term struct {
 	epoch                uint64 // sequence of the grant
 	beganAt              time.Time
 	endedAt              time.Time
-	confirmedAt          time.Time
+	workingSince         time.Time
 	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
 	wasLeft              bool       // its candidate has left a managed group, perhaps as a later process
 	endReason            string     // the reason why it ended

@@ -151,9 +151,10 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 		return "duplicate"
 	}
 
-	if !granted.confirmed {
-		granted.confirmed, granted.confirmedAt = true, m.now
+	if !granted.confirmed && !granted.hasLapsed && m.isHeld(granted) {
+		granted.workingSince = m.now
 	}
+	granted.confirmed = true
 	c.intent = info
 	clear(c.failedToConfirm)
 	return "applied"
