@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/validname"
@@ -458,7 +459,10 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 	// wrote it. The recorder must not end the terms of other publishers.
 	if inView.epoch != 0 {
 		publisher, err := r.journal.recordPublisher(ctx, inView.epoch)
-		if err != nil {
+		switch isLost := errors.Is(err, api.ErrLost); {
+		case isLost && !inView.fromImportedLog: // the view still tells an observer's term from a service's
+			publisher = journal.RoleObserver.Source(r.sourceName)
+		case err != nil && !isLost:
 			return nil, err
 		}
 		role, name := journal.SplitSource(publisher)

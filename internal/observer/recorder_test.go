@@ -48,6 +48,14 @@ func TestRecordChanges(t *testing.T) {
 	require.Equal(t, want, j.Events(), "a restart adds no record")
 }
 
+func TestRestartAfterTheGrantWasPruned(t *testing.T) {
+	j := observertest.New(t)
+	record(t, j.Recorder("kubernetes"), heldBy("a", "1", time.Time{}))
+	j.Prune()
+	record(t, j.Recorder("kubernetes"), heldBy("a", "1", time.Time{}), free("expired", time.Time{}))
+	require.Equal(t, []string{"grant a", "confirm a", "revoke a: expired"}, j.Events())
+}
+
 // TestTimesOfTheBackendCount (rule ObservedTime) records changes that happened
 // while journald was away.
 func TestTimesOfTheBackendCount(t *testing.T) {

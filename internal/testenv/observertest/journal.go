@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -32,6 +33,7 @@ type Journal struct {
 	tb        testing.TB
 	log       readableLog
 	positions *observer.Positions
+	isPruned  bool
 
 	mu      sync.Mutex
 	view    *view.View
@@ -82,8 +84,21 @@ func (j *Journal) Log() journal.Log { return j.log }
 // Recorder returns a recorder with empty caches, as after a restart of
 // journald.
 func (j *Journal) Recorder(source string, earlier ...string) *observer.Recorder {
-	return observer.NewRecorder(source, &observer.Journal{Log: j.log, Read: j.Read},
+	log := j.log
+	if j.isPruned {
+		log = prunedLog{log}
+	}
+	return observer.NewRecorder(source, &observer.Journal{Log: log, Read: j.Read},
 		j.positions, earlier...)
+}
+
+// Prune makes the reads of later recorders fail, as for records whose loss was accepted.
+func (j *Journal) Prune() { j.isPruned = true }
+
+type prunedLog struct{ journal.Log }
+
+func (prunedLog) Read(context.Context, uint64, int) ([]journal.Record, error) {
+	return nil, api.ErrLost
 }
 
 // Run runs a source until the returned function is called, or the test ends.
