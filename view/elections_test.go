@@ -44,7 +44,11 @@ func (g *generator) requireSafe(p *view.Proposal) {
 			if group.Policy.Authority == policy.Backend {
 				continue // rule SystemStopped
 			}
-			require.Equal(g.t, policy.Managed, group.Policy.Election)
+			if group.Policy.Election == policy.External { // rule Overtaken
+				later, ok := g.records[p.Cause[0]-1].Event.Data.(*journal.Grant)
+				require.True(g.t, ok && (later.Follows == d.Session || later.Lock != nil))
+				continue
+			}
 			if hasCandidate(group, p.Component) {
 				require.IsType(g.t, &journal.Grant{}, p.Data[i+1])
 			}
