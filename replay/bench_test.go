@@ -26,7 +26,7 @@ func exportJournal(tb testing.TB, n int) []byte {
 	return out.Bytes()
 }
 
-// BenchmarkReplayFile replays an exported file of 200,000 records. test/audit
+// BenchmarkReplayFile replays an exported file of 200,000 records. test/load/audit
 // measures the memory of the released program.
 func BenchmarkReplayFile(b *testing.B) {
 	file := exportJournal(b, 200_000)

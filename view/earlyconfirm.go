@@ -66,7 +66,8 @@ func (g *Group) keepEarlyEvidence(c *Component) {
 func (c *Component) keepConfirmOf(t *Term) {
 	if k := c.Evidence.claimOf(t.Session); k != nil && !k.IsOver && t.Confirmed && c.Leader() != nil {
 		c.Evidence.keepConfirm(keptConfirm{
-			Leader: *c.Leader(), Attempt: lastAttemptOf(t.Attempts, t.Candidate), Sequence: c.LastEndedTerm().Intent, At: timestampOf(k.reportedAt()),
+			Leader: *c.Leader(), Attempt: lastAttemptOf(t.Attempts, t.Candidate),
+			Sequence: c.LastEndedTerm().Intent, At: timestampOf(k.reportedAt()),
 		})
 	}
 }

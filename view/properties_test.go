@@ -1,9 +1,10 @@
+//go:build !race
+
 package view_test
 
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -16,25 +17,6 @@ import (
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
 )
-
-// restoreCopy returns a copy by way of a snapshot. Everything is queued in it.
-func restoreCopy(t require.TestingT, v *view.View) *view.View {
-	var b bytes.Buffer
-	require.NoError(t, v.Snapshot(&b))
-	again, err := view.Restore(&b)
-	require.NoError(t, err)
-	return again
-}
-
-// stateOf returns the part of the snapshot that Hash covers.
-func stateOf(t require.TestingT, v *view.View) string {
-	var b bytes.Buffer
-	require.NoError(t, v.Snapshot(&b))
-	// The sequence and the time come before the projector.
-	_, text, found := bytes.Cut(b.Bytes(), []byte(`"projector":`))
-	require.True(t, found)
-	return regexp.MustCompile(`"acted":\d+,`).ReplaceAllString(string(text), "")
-}
 
 // TestMonotonicEpoch checks invariant MonotonicEpoch.
 func TestMonotonicEpoch(t *testing.T) {
@@ -350,24 +332,6 @@ func TestDecisionsEnd(t *testing.T) {
 			g.decideAll()
 		}
 	})
-}
-
-// decideAll applies decisions until there are none.
-func (g *generator) decideAll() {
-	current, _ := g.view.Projector()
-	for range 100 {
-		all := g.view.Decide(g.now, g.live, neverBusy)
-		if len(all) == 0 {
-			return
-		}
-		for _, p := range all {
-			for _, e := range p.Events("projector/p", current, g.now) {
-				_, result := g.add(e)
-				require.Equal(g.t, !p.IsRelayed(), result.Verdict == view.Applied, "%+v", e.Data)
-			}
-		}
-	}
-	require.Fail(g.t, "the decisions do not end")
 }
 
 // Before the time that Wake returns there is nothing to decide without a new

@@ -1,10 +1,13 @@
 package view_test
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/leadership-journal/journald/journal"
@@ -503,4 +506,41 @@ func (g *generator) push(d journal.Decision, c *view.Component) journal.Data {
 		p.Error, p.Permanent = "test", g.chance("permanent", 30)
 	}
 	return p
+}
+
+// restoreCopy returns a copy by way of a snapshot. Everything is queued in it.
+func restoreCopy(t require.TestingT, v *view.View) *view.View {
+	var b bytes.Buffer
+	require.NoError(t, v.Snapshot(&b))
+	again, err := view.Restore(&b)
+	require.NoError(t, err)
+	return again
+}
+
+// stateOf returns the part of the snapshot that Hash covers.
+func stateOf(t require.TestingT, v *view.View) string {
+	var b bytes.Buffer
+	require.NoError(t, v.Snapshot(&b))
+	// The sequence and the time come before the projector.
+	_, text, found := bytes.Cut(b.Bytes(), []byte(`"projector":`))
+	require.True(t, found)
+	return regexp.MustCompile(`"acted":\d+,`).ReplaceAllString(string(text), "")
+}
+
+// decideAll applies decisions until there are none.
+func (g *generator) decideAll() {
+	current, _ := g.view.Projector()
+	for range 100 {
+		all := g.view.Decide(g.now, g.live, neverBusy)
+		if len(all) == 0 {
+			return
+		}
+		for _, p := range all {
+			for _, e := range p.Events("projector/p", current, g.now) {
+				_, result := g.add(e)
+				require.Equal(g.t, !p.IsRelayed(), result.Verdict == view.Applied, "%+v", e.Data)
+			}
+		}
+	}
+	require.Fail(g.t, "the decisions do not end")
 }

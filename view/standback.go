@@ -87,7 +87,8 @@ func (f *recordApplier) steerSharedElection() {
 // of an exclusion.
 func (f *recordApplier) noteExcludedWinner(holder *Candidate) {
 	c := f.component
-	if holder.Excluded && f.group.has(feature.SteeredElector) && f.group.Policy.Election != policy.Managed && c.handoverState().ForcedTo != holder.Name {
+	isSteered := f.group.has(feature.SteeredElector) && f.group.Policy.Election != policy.Managed
+	if holder.Excluded && isSteered && c.handoverState().ForcedTo != holder.Name {
 		c.Term.mutableNotes().Exclusion = holder.ExcludedBy
 		c.Term.Notes.IsLastResort = isAlertActive(c.Alerts, alertNoLeader)
 	}

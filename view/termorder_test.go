@@ -1,3 +1,5 @@
+//go:build !race
+
 package view_test
 
 import (

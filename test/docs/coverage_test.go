@@ -31,9 +31,7 @@ func TestEachSectionHasATest(t *testing.T) {
 			require.NotEmpty(t, tests, section)
 			for _, test := range tests {
 				pkg, function, _ := strings.Cut(test, ".")
-				// An entry may leave out the folder that groups the suites of test/.
-				sources := readFiles(t, root+pkg+"/*_test.go") + readFiles(t, root+"test/*/"+filepath.Base(pkg)+"/*_test.go")
-				exists := strings.Contains(sources, "\nfunc "+function+"(")
+				exists := strings.Contains(readFiles(t, root+pkg+"/*_test.go"), "\nfunc "+function+"(")
 				require.True(t, exists, "%s, %s: there is no %s", name, section, test)
 			}
 		}

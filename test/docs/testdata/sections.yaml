@@ -5,33 +5,33 @@ README.md:
   Install: [test/release.testReadme]
   See a stale event lose: [test/docs.TestReadmeDemo]
   See a failover: [test/docs.TestReadme]
-  See every election of a Kubernetes cluster: [test/deploy.TestReadme, test/cluster.TestCluster]
+  See every election of a Kubernetes cluster: [test/integrations/deploy.TestReadme, test/release/cluster.TestCluster]
 api.md:
-  Events: [test/javaclient.TestExamples]
-  Orders: [test/javaclient.TestExamples]
+  Events: [test/integrations/javaclient.TestExamples]
+  Orders: [test/integrations/javaclient.TestExamples]
 audit.md:
   Audit: [test/docs.TestAudit]
 backends.md:
-  NATS key-value bucket: [test/observe.TestNATSCommand]
+  NATS key-value bucket: [test/integrations/observe.TestNATSCommand]
 backup.md:
   Back up: [test/docs.TestBackup]
   Check the archive: [test/docs.TestBackup]
   Restore a backup: [test/docs.TestBackup]
   Damaged files: [test/docs.TestBackup]
 clients.md:
-  Events: [test/javaclient.TestExamples]
-  Verdicts: [test/javaclient.TestExamples]
-  Heartbeats: [test/javaclient.TestExamples]
-  Following a leader: [test/javaclient.TestExamples]
-  Over NATS: [test/observe.TestNATSCommand]
+  Events: [test/integrations/javaclient.TestExamples]
+  Verdicts: [test/integrations/javaclient.TestExamples]
+  Heartbeats: [test/integrations/javaclient.TestExamples]
+  Following a leader: [test/integrations/javaclient.TestExamples]
+  Over NATS: [test/integrations/observe.TestNATSCommand]
 cluster.md:
   Start: [test/docs.TestCluster]
   Lose one: [test/docs.TestCluster]
 configuration.md:
   Configuration: [test/docs.TestConfiguration]
 druid.md:
-  Install: [test/release.testJars, test/deploy.TestPluginGuides]
-  See that it is active: [test/druidha.testGuide]
+  Install: [test/release.testJars, test/integrations/deploy.TestPluginGuides]
+  See that it is active: [test/integrations/druidha.testGuide]
   With journald: [test/docs.TestDruid]
 elections.md:
   An agent beside a process: [test/docs.TestElections]
@@ -42,8 +42,8 @@ fencing.md:
   Fence each transaction: [test/docs.TestFencing]
   After a restore: [test/docs.TestFencing]
 flink.md:
-  Install: [test/release.testJars, test/deploy.TestPluginGuides]
-  Reports to journald: [test/docs.TestFlink, test/flinkha.TestTable]
+  Install: [test/release.testJars, test/integrations/deploy.TestPluginGuides]
+  Reports to journald: [test/docs.TestFlink, test/integrations/flinkha.TestTable]
 getting-started.md:
   Start the server: [test/docs.TestGettingStarted]
   Start two candidates: [test/docs.TestGettingStarted]
@@ -64,43 +64,43 @@ install.md:
   Image: [test/release.TestRelease]
   From a git URL: [test/release.TestRelease]
 kubernetes.md:
-  One manifest: [test/deploy.TestManifestAndKustomize, test/cluster.TestCluster]
-  Kustomize: [test/deploy.TestManifestAndKustomize, test/cluster.TestCluster]
-  Helm: [test/deploy.TestHelm, test/cluster.TestCluster]
-  TLS and identities: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
-  A port-forward with TLS: [test/deploy.TestHelmWithIdentities, test/cluster.TestCluster]
+  One manifest: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
+  Kustomize: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
+  Helm: [test/integrations/deploy.TestHelm, test/release/cluster.TestCluster]
+  TLS and identities: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
+  A port-forward with TLS: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
 nats.md:
   Servers of your own: [test/docs.TestSecurity]
 notifications.md:
   Notifications: [test/docs.TestNotifications]
 observe.md:
-  Observed elections: [test/deploy.TestObserveGuide]
-  Kubernetes: [test/deploy.TestObserveGuide]
+  Observed elections: [test/integrations/deploy.TestObserveGuide]
+  Kubernetes: [test/integrations/deploy.TestObserveGuide]
 leader-service.md:
-  Turn it on: [test/cluster.TestCluster]
-  Annotate a Service: [test/operator.TestServiceFollowsObservedAndManagedLeaders, test/cluster.TestCluster]
+  Turn it on: [test/release/cluster.TestCluster]
+  Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
 operator.md:
-  controller-runtime: [test/operator.TestModuleRaisesNoVersion]
-  With journald: [test/operator.TestOrdersAndChecks]
+  controller-runtime: [test/load/operator.TestModuleRaisesNoVersion]
+  With journald: [test/load/operator.TestOrdersAndChecks]
 operations.md:
   Move leadership: [test/docs.TestOperations]
   Retire a candidate or a component: [test/docs.TestOperations]
   Scripts: [test/docs.TestOperations]
   Monitoring: [test/docs.TestOperations]
 patroni.md:
-  Observe the clusters: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
-  After a failover: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
-  Earlier failovers: [test/docs.TestPatroni, test/observe.TestPatroniGuide]
+  Observe the clusters: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
+  After a failover: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
+  Earlier failovers: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
 releasing.md:
   Build: [test/release.TestRelease]
 run.md:
-  Start: [test/run.TestGuide]
-  Health checks: [test/run.TestGuide]
-  A sidecar: [test/run.TestGuide]
-  In a pod: [test/run.TestGuide]
+  Start: [test/faults/run.TestGuide]
+  Health checks: [test/faults/run.TestGuide]
+  A sidecar: [test/faults/run.TestGuide]
+  In a pod: [test/faults/run.TestGuide]
 maintenance.md:
-  Drain: [test/run.TestGuide]
-  Schedule a transfer: [test/run.TestGuide]
+  Drain: [test/faults/run.TestGuide]
+  Schedule a transfer: [test/faults/run.TestGuide]
 scenarios.md:
   Scenarios: [test/docs.TestScenarios]
 security.md:

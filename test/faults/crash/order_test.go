@@ -17,7 +17,6 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -213,7 +212,8 @@ func (s *sightings) watchZnodes(t *testing.T, nodes *testenv.ZooKeeperNodes) {
 				if exists && err == nil {
 					entry, _, err = conn.Get(path)
 				}
-				if !assert.NoError(t, err) {
+				if err != nil {
+					t.Error(err)
 					return
 				}
 				s.add(path, entry)

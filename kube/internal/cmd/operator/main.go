@@ -1,4 +1,4 @@
-// Command operator is the program that test/operator runs: a manager or a plain
+// Command operator is the program that test/load/operator runs: a manager or a plain
 // elector, each stock or with this module. It prints what it does, with the time.
 package main
 
