@@ -38,7 +38,8 @@ func (g *generator) requireSafe(p *view.Proposal) {
 		switch d := data.(type) {
 		case *journal.Yield:
 			ordered := c.Handover != nil && c.Handover.Transfer != nil
-			require.True(g.t, ordered || g.view.Fit(p.Group, p.Component, d.To, g.now), "%+v", d)
+			isUnchecked := d.Balances && len(group.Candidates[d.To].Checks) == 0 // rule Balance accepts it, as a transfer does
+			require.True(g.t, ordered || isUnchecked || g.view.Fit(p.Group, p.Component, d.To, g.now), "%+v", d)
 		case *journal.Revoke:
 			require.Equal(g.t, c.Term.Session, d.Session)
 			if group.Policy.Authority == policy.Backend {

@@ -54,6 +54,12 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 	}
 }
 
+// hasLease reports whether a process's lease still matters: it is a candidate, or has a term to release.
+func (m *Model) hasLease(p Process) bool {
+	k := m.candidate(p.Candidate)
+	return (k.process() == p && k.joinSequence != 0) || m.anyOpenTerm(func(t *term) bool { return t.Process == p && !t.released })
+}
+
 // overdueSince returns the time from which rule NoLeader counts, or zero.
 func (m *Model) overdueSince(c *component) time.Time {
 	t, since := c.term, c.leaderlessSince
@@ -61,7 +67,7 @@ func (m *Model) overdueSince(c *component) time.Time {
 	if isLeftToLease || (c.loss.isOrderly && !m.hasCandidate(c)) {
 		since = time.Time{}
 	}
-	if t != nil && m.needsLeader(c) && m.hasLeaseExpired(t) && (since.IsZero() || m.leaseEnd(t).Before(since)) {
+	if t != nil && m.needsLeader(c) && m.hasLease(t.Process) && m.hasLeaseExpired(t) && (since.IsZero() || m.leaseEnd(t).Before(since)) {
 		since = m.leaseEnd(t)
 	}
 	if since.IsZero() {
