@@ -257,6 +257,9 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// A silent holder that has ignored a transfer may lose its
 		// lease now.
 		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
+	case *journal.Leave:
+		// Its lease is dropped now, or rule NoLeader would depend on the time of the next check.
+		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
 	case *journal.Clear:
 		// An alert for the whole group has ended. A holder that is now the only
 		// silent candidate may lose its lease.
