@@ -171,8 +171,9 @@ func (c *Component) placeLowerRevision(n, earlier, newest *claim) ruling {
 		patience = longestDelay
 	}
 	hasInsisted := n.Insists != 0 && time.Duration(n.Heard-n.Insists) >= patience
-	isSecondWord := earlier != nil || n.Follows != newest.Session
-	if hasInsisted || c.Evidence.risesAnew(n, newest) || (isSecondWord && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)) {
+	isCorroborated := earlier != nil || n.Follows != newest.Session
+	isSuccessor := isCorroborated && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)
+	if hasInsisted || isSuccessor || c.Evidence.risesAnew(n, newest) {
 		return ruling{isGuess: true, hasFallen: true}
 	}
 	why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
