@@ -354,6 +354,6 @@ func TestReportsArriveOutOfOrder(t *testing.T) {
 	awaitLeader(t, j.URL(), "rest", vacant)
 	second.call("close")
 	require.Contains(t, events(t, j.URL()), "grant rest stale")
-	require.NotContains(t, events(t, j.URL()), "revoke rest stale")
+	require.Equal(t, 1, strings.Count(fmt.Sprint(events(t, j.URL())), "revoke rest stale"), "only that of the late term")
 	second.requireNoLogs()
 }
