@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/secured"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/view"
 )
 
 var byCommand = wait.For{Every: 200 * time.Millisecond}
@@ -84,6 +85,10 @@ func TestLateEventsWithIdentities(t *testing.T) {
 			return err == nil
 		}, wait.Last(&err))
 	}
+	byCommand.Until(t, "all members know the rules", func() bool {
+		takeovers, err := j.Try("get", "events", "--kind", "takeover", "-o", "json")
+		return err == nil && strings.Contains(takeovers, fmt.Sprintf(`"rules": %d`, view.Rules))
+	})
 	former, present, term := j.CreateToken("web-1"), j.CreateToken("web-2"), 2
 	publish(present, "confirm late/web candidate=web-2 session=S2 address=http://S2")
 	j.WithoutEachMember(func() {

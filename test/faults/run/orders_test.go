@@ -3,6 +3,7 @@
 package run_test
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/secured"
+	"github.com/leadership-journal/journald/view"
 )
 
 func (u user) pair(group string) (a, b *process) {
@@ -80,7 +82,7 @@ func TestScheduleInASecuredCluster(t *testing.T) {
 		}
 		return u
 	}
-	operator.await("get events --kind takeover -o json", `"rules": 5`)
+	operator.await("get events --kind takeover -o json", fmt.Sprintf(`"rules": %d`, view.Rules))
 	a, b := host("host-a"), host("host-b")
 	a.start("run shop/job --name host-a --timeout 1m -- sh -c", worker).says("works")
 	next := b.start("run shop/job --name host-b -- sh -c", worker)
