@@ -79,7 +79,7 @@ func (s *Store) removeParts(ctx context.Context, subject string) error {
 		return err
 	}
 
-	if age := time.Since(newest.Time); age < s.abandonedAfter {
+	if age := time.Since(newest.Time); age.Abs() < s.abandonedAfter {
 		return nil
 	}
 	s.opts.Logger.InfoContext(ctx, "removed an incomplete snapshot",

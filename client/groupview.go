@@ -30,7 +30,7 @@ const verdictRetention = 5 * time.Minute
 //
 // The replica equals journald's state of the group, except possibly for times.
 // If the clocks of successive leaders of the log disagree, journald adjusts the
-// times so that they never decrease across all groups, while the replica sees
+// times across all groups, while the replica sees
 // only one group.
 type groupView struct {
 	group string

@@ -128,6 +128,7 @@ type Core struct {
 
 	// A Projector sets these, see [view.Liveness].
 	proven     func(view.Holder) time.Time
+	postponed  func(time.Time) time.Time
 	resumedAt  time.Time
 	redirected bool
 
@@ -208,6 +209,7 @@ func (c *Core) reset() {
 		view:                c.view,
 		leases:              c.leases,
 		proven:              c.proven,
+		postponed:           c.postponed,
 		redirected:          c.redirected,
 		discovers:           c.discovers,
 		scansBucket:         c.scansBucket,
@@ -255,6 +257,9 @@ func (c *Core) Configure(s Settings) {
 // work that follows from it. Records must be applied in order.
 func (c *Core) Apply(r *journal.Record) view.Result {
 	result := c.view.Apply(r)
+	if step := result.ClockStep; step != nil && step.Undone == 0 {
+		c.clockSteppedBack(step)
+	}
 	if _, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
 		c.takeoverApplied(r.Sequence)
 		return result

@@ -218,7 +218,7 @@ func New(cfg Config) (*Projector, error) {
 		loopCallbacks: make(chan func(), 256),
 		heartbeats:    make(chan heartbeatUpdate),
 	}
-	core.discovers = cfg.Discover != nil
+	core.discovers, core.postponed = cfg.Discover != nil, core.View().Postponed
 	core.proven, core.scansBucket = p.provenUntil, cfg.ScanLeaders != nil
 	return p, nil
 }

@@ -17,12 +17,15 @@ import (
 // provenUntil implements [view.Liveness.Proven]. The caller must hold p.mu.
 func (p *Projector) provenUntil(h view.Holder) time.Time {
 	proof := p.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}].proofOf(h.Incarnation)
+	before := p.allProvenUntil // later if only this instance has missed the renewals
+	if len(p.core.View().ClockSteps()) > 0 && before.After(p.now()) {
+		before = time.Time{} // it is by the clock before a step
+	}
 	if proof.until.IsZero() {
-		return p.allProvenUntil
+		return before
 	}
 
 	byLog := p.byLogClock
-	before := p.allProvenUntil // later if only this instance has missed the renewals
 	if !proof.before.IsZero() && byLog(proof.before).After(before) {
 		before = byLog(proof.before)
 	}

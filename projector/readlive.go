@@ -26,7 +26,7 @@ func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Li
 // Poll.
 func (c *Core) Liveness() view.Liveness {
 	live := c.leases.liveness
-	live.Proven, live.ResumedAt, live.Redirected = c.proven, c.resumedAt, c.redirected
+	live.Proven, live.ResumedAt, live.Redirected, live.Postponed = c.proven, c.resumedAt, c.redirected, c.postponed
 	if c.view.ForgetAfter() != 0 {
 		live.IsConfigured = c.isConfigured
 	}

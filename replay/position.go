@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Position is a point in a journal, given as either a sequence or a time. It
@@ -14,6 +15,11 @@ import (
 type Position struct {
 	Sequence uint64
 	Time     time.Time
+
+	// Floor and Ceiling place a time in a journal whose clock has stepped back. Whatever
+	// their times, the records before Floor are before it, and those from Ceiling on are
+	// after it. 0 means no bound. See [Position.In].
+	Floor, Ceiling uint64
 }
 
 // ParsePosition parses a position in one of these forms:
@@ -68,13 +74,26 @@ func clampRecordTime(at time.Time) time.Time {
 // Before reports whether a record is before the position. It is false for the
 // zero Position.
 func (p Position) Before(sequence uint64, at time.Time) bool {
-	return sequence < p.Sequence || (!p.Time.IsZero() && at.Before(p.Time))
+	return sequence < max(p.Sequence, p.Floor) || (!p.Time.IsZero() && at.Before(p.Time) && !p.reachesCeiling(sequence))
 }
 
 // After reports whether a record is after the position. It is false for the
 // zero Position.
 func (p Position) After(sequence uint64, at time.Time) bool {
-	return (p.Sequence != 0 && sequence > p.Sequence) || (!p.Time.IsZero() && at.After(p.Time))
+	return (p.Sequence != 0 && sequence > p.Sequence) || p.reachesCeiling(sequence) ||
+		(!p.Time.IsZero() && at.After(p.Time) && sequence >= p.Floor)
+}
+
+func (p Position) reachesCeiling(sequence uint64) bool {
+	return p.Ceiling != 0 && sequence >= p.Ceiling
+}
+
+// In returns the position with its Floor and Ceiling, given the view of the whole journal.
+func (p Position) In(v *view.View) Position {
+	if !p.Time.IsZero() {
+		p.Floor, p.Ceiling = v.SequencesAround(p.Time)
+	}
+	return p
 }
 
 // monotoneClock keeps the times of records from decreasing, as a view does. The

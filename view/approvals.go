@@ -29,7 +29,7 @@ type PendingOrder struct {
 	Component string    `json:"component,omitzero"` // empty for an order to the whole group
 	Actor     string    `json:"actor"`              // the sender
 	Verified  bool      `json:"verified,omitzero"`  // whether the sender was authenticated
-	Until     time.Time `json:"until"`              // the deadline for the approval
+	Until     time.Time `json:"until" clock:"-"`    // the deadline for the approval
 	Digest    string    `json:"digest"`             // hash of the order; see orderDigest
 }
 

@@ -29,7 +29,7 @@ type claim struct {
 	Lock      journal.Lock `json:"lock,omitzero"`
 
 	// Stated is the time in the newest report, and Heard that of its record.
-	Stated timestamp `json:"stated"`
+	Stated timestamp `json:"stated" clock:"-"`
 	Heard  timestamp `json:"heard"`
 	// Events has the ids of the last reports. An event in the short form gets a new time
 	// with each delivery, so only its id shows that it is repeated.

@@ -47,7 +47,7 @@ type Proposal struct {
 // while the last decision about the group is not in the journal yet.
 //
 // The parameter now is the time by the log's clock: the time of the newest
-// record, plus the time since its arrival. It must never decrease. The
+// record, plus the time since its arrival. It decreases only at a [ClockStep]. The
 // parameter live has the expired leases and silent candidates. Call
 // [View.Requeue] when it changes.
 //
@@ -284,7 +284,7 @@ func alertRules(version int) []func(*decider) { return componentRules(version)[2
 // expireOrders ends a pause or an exclusion when its time is over (rule
 // OrderExpiry).
 func (d *decider) expireOrders() {
-	if d.group.Paused && !d.group.PausedTill.IsZero() && d.deadlinePassed(d.group.PausedTill) {
+	if d.group.Paused && !d.group.PausedTill.IsZero() && d.deadlineSurelyPassed(d.group.PausedTill) {
 		order := newOrderFromJournald("the pause was until " + formatTime(d.group.PausedTill))
 		d.decidedEvents = []journal.Data{&journal.Resume{Order: order, Decision: &journal.Decision{}}}
 		return
@@ -294,7 +294,7 @@ func (d *decider) expireOrders() {
 	// independent of the map's iteration order.
 	var expired *Candidate
 	for _, k := range d.group.Candidates {
-		isOver := k.Excluded && !k.ExcludedUntil.IsZero() && d.deadlinePassed(k.ExcludedUntil)
+		isOver := k.Excluded && !k.ExcludedUntil.IsZero() && d.deadlineSurelyPassed(k.ExcludedUntil)
 		if isOver && (expired == nil || k.Name < expired.Name) {
 			expired = k
 		}

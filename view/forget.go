@@ -148,7 +148,7 @@ func (g *Group) hasPendingOrder(component string, now time.Time) bool {
 func (g *Group) forgetPace() time.Duration { return g.forgetAfter / 7 }
 
 func (d *decider) isUnused(since timestamp) bool {
-	return d.deadlinePassed(since.time().Add(d.group.forgetAfter))
+	return d.deadlineSurelyPassed(since.time().Add(d.group.forgetAfter))
 }
 
 func (d *decider) forgetComponent() {

@@ -51,7 +51,7 @@ type groupHashCache struct {
 // each checkpoint advances. The deadlines that depend on it are covered.
 //
 // The hash is the SHA-256 of two parts: the JSON of the snapshot without
-// sequence, time, acted, parked and groups, and the hash of each group, by name. The
+// sequence, time, clock, acted, parked and groups, and the hash of each group, by name. The
 // hash of a group is the SHA-256 of its JSON without components and released, followed by
 // the SHA-256 of each component's JSON, by name, and the hash of Group.Released if it has one.
 //

@@ -55,6 +55,9 @@ type Liveness struct {
 	// journald, and do not fold their group themselves. Batches need that.
 	Redirected bool
 
+	// Postponed is [View.Postponed] if the clock may be wrong. It may be nil.
+	Postponed func(deadline time.Time) time.Time
+
 	// IsConfigured reports whether the configuration names a group. It may be nil.
 	IsConfigured func(group string) bool
 

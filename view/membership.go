@@ -56,7 +56,7 @@ type Candidate struct {
 	Excluded bool `json:"excluded,omitzero"`
 	// ExcludedUntil is the time at which the exclusion ends, or zero if it has
 	// no deadline.
-	ExcludedUntil time.Time `json:"excludedUntil,omitzero"`
+	ExcludedUntil time.Time `json:"excludedUntil,omitzero" clock:"-"`
 	// ExcludedBy is the sequence of the record that excluded the candidate, or
 	// 0.
 	ExcludedBy uint64 `json:"excludedBy,omitzero"`

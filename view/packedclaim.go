@@ -8,7 +8,7 @@ import (
 // packedClaim is the claim of the newest term, without what the component has anyway. Where
 // terms end in order that is all the evidence, and this form takes a tenth of the memory.
 type packedClaim struct {
-	Stated  timestamp `json:"stated"`
+	Stated  timestamp `json:"stated" clock:"-"`
 	Heard   timestamp `json:"heard"`
 	Event   uint32    `json:"event,omitzero"`
 	HasLock bool      `json:"lock,omitzero"` // the first of Component.Locks

@@ -29,9 +29,15 @@ func (k *Candidate) mayFoldReleasedRules() bool {
 // departFromReleasedRules begins the second fold. Call it before the current record makes
 // a change that released rules would not make.
 func (f *recordApplier) departFromReleasedRules() {
-	g := f.group
+	if g := f.group; f.view.beginReleasedFold(g) && f.isDeduplicatedByID() { // the copy is yet to get the current record
+		g.Released.Recent = g.Released.Recent[:len(g.Released.Recent)-1]
+	}
+}
+
+// beginReleasedFold copies a group, and reports false if it needs no copy or has one.
+func (v *View) beginReleasedFold(g *Group) bool {
 	if g.Released != nil || !g.mayBeFolded() {
-		return
+		return false
 	}
 	copied, err := g.clone()
 	if err != nil { // only for a type that has no JSON form, which is a bug in this program
@@ -41,11 +47,9 @@ func (f *recordApplier) departFromReleasedRules() {
 		c.Claim, c.Evidence = packedClaim{}, nil
 	}
 	copied.Early = nil
-	if f.isDeduplicatedByID() { // the copy is yet to get the current record
-		copied.Recent = copied.Recent[:len(copied.Recent)-1]
-	}
 	g.Released = copied
-	f.view.openReleasedFold(g)
+	v.openReleasedFold(g)
+	return true
 }
 
 // openReleasedFold gives Group.Released a view of its own.
@@ -60,10 +64,11 @@ func (v *View) foldAsReleased(g *Group, r *journal.Record) bool {
 	g.hashCache.valid = false
 	if !g.mayBeFolded() {
 		g.Released, g.releasedFold = nil, nil
+		delete(v.clock.Released, g.Name)
 		return false
 	}
 	before := g.Released.Version
-	g.releasedFold.time, g.releasedFold.lastProjectorRecord = v.time, v.lastProjectorRecord
+	g.releasedFold.time, g.releasedFold.lastProjectorRecord = maxTime(v.time, v.clock.Released[g.Name]), v.lastProjectorRecord
 	g.releasedFold.Apply(r)
 	return g.Released.Version != before
 }

@@ -23,7 +23,7 @@ const (
 // rejection raises the group's version.
 type Schedule struct {
 	Sequence uint64    `json:"sequence"`
-	At       time.Time `json:"at"`
+	At       time.Time `json:"at" clock:"-"`
 	From     string    `json:"from,omitzero"` // the holder when it was scheduled
 	To       string    `json:"to,omitzero"`
 	Force    bool      `json:"force,omitzero"`
@@ -91,7 +91,7 @@ func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result Resu
 // decideSchedule orders a scheduled transfer as soon as it would lead to a yield.
 func (d *decider) decideSchedule() {
 	c, s := d.component, d.component.Schedule()
-	if s == nil || !d.deadlinePassed(s.At) {
+	if s == nil || !d.deadlineSurelyPassed(s.At) {
 		return
 	}
 	obstacle := d.group.transferRejection(c, s.To, s.Force, d.now)

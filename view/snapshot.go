@@ -18,6 +18,7 @@ type snapshot struct {
 	Version             int               `json:"version"`
 	Sequence            uint64            `json:"sequence"`
 	Time                time.Time         `json:"time"`
+	Clock               clockHistory      `json:"clock,omitempty"`
 	ProjectorEpoch      uint64            `json:"projector"`
 	Instance            string            `json:"instance"`
 	RulesVersion        int               `json:"rules,omitzero"`
@@ -57,6 +58,7 @@ func (v *View) toSnapshot() *snapshot {
 		Version:             v.stateVersion,
 		Sequence:            v.sequence,
 		Time:                v.time,
+		Clock:               v.clock,
 		ProjectorEpoch:      v.projectorEpoch,
 		Instance:            v.actingInstance,
 		RulesVersion:        v.rulesVersion,
@@ -89,6 +91,7 @@ func Restore(r io.Reader) (*View, error) {
 	v := &View{
 		sequence:            s.Sequence,
 		time:                s.Time.UTC(),
+		clock:               s.Clock,
 		projectorEpoch:      s.ProjectorEpoch,
 		actingInstance:      s.Instance,
 		rulesVersion:        s.RulesVersion,

@@ -51,7 +51,7 @@ type Group struct {
 	Paused bool `json:"paused,omitzero"`
 	// PausedTill is the time at which the pause ends, or zero if it has no
 	// deadline.
-	PausedTill time.Time `json:"pausedTill,omitzero"`
+	PausedTill time.Time `json:"pausedTill,omitzero" clock:"-"`
 	// PausedBy is the sequence of the record that paused the group, or 0.
 	PausedBy uint64 `json:"pausedBy,omitzero"`
 
@@ -87,7 +87,7 @@ type Group struct {
 
 	// Released is the group as released clients fold it, from the first record on
 	// that has another effect there (rule ReleasedFold). Otherwise it is nil.
-	Released *Group `json:"released,omitzero"`
+	Released *Group `json:"released,omitzero" clock:"-"`
 
 	// The group's unexported fields are indexes and caches. Snapshots leave
 	// them out, because they can be derived.
@@ -361,7 +361,7 @@ type Transfer struct {
 	// Until is the time at which the order expires. Only managed elections
 	// set it. If no instance of journald was acting in the meantime, the
 	// next takeover postpones it.
-	Until  time.Time `json:"until,omitzero"`
+	Until  time.Time `json:"until,omitzero" clock:"-"`
 	To     string    `json:"to,omitzero"`    // if empty, the best candidate is chosen
 	Force  bool      `json:"force,omitzero"` // true if the successor need not be fit
 	Reason string    `json:"reason"`

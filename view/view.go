@@ -14,8 +14,8 @@
 // The view after record n depends only on the records 1 to n (invariant
 // DeterministicView). It uses no clock, no random numbers and no backend. So a
 // journal that is replayed a year later gives the same view, with the same
-// hash. Rules that depend on a time use the times of the records, corrected so
-// that they never decrease.
+// hash. Rules that depend on a time use the times of the records, which
+// decrease only at a [ClockStep].
 //
 // A View is not safe for concurrent use, but several goroutines may read it
 // while none changes it. [Group] and [Component] are not copies. Read them
@@ -68,12 +68,17 @@ type Result struct {
 
 	// KnownAgain is set if the record has ended [Component.IsFromBackup].
 	KnownAgain bool `json:"-"`
+
+	// ClockStep is set if the record has made or undone one. Dates may then have
+	// changed in all components.
+	ClockStep *ClockStep `json:"-"`
 }
 
 // View is the state after all records up to a sequence.
 type View struct {
 	sequence       uint64
 	time           time.Time
+	clock          clockHistory
 	projectorEpoch uint64 // epoch of the newest takeover
 	actingInstance string // instance that has taken over
 	rulesVersion   int    // version of the decision rules, see Rules
@@ -104,7 +109,7 @@ func New() *View {
 // Sequence returns the sequence of the newest record.
 func (v *View) Sequence() uint64 { return v.sequence }
 
-// Time returns the time of the newest record. It never decreases.
+// Time returns the time of the newest record. It decreases only at a [ClockStep].
 func (v *View) Time() time.Time { return v.time }
 
 // Projector returns the epoch and the instance of the newest takeover, or 0 if
@@ -122,10 +127,13 @@ func (v *View) Groups() map[string]*Group { return v.groups }
 // Time.
 func (v *View) Apply(r *journal.Record) Result {
 	v.sequence = r.Sequence
-	if r.Time.After(v.time) {
-		v.time = r.Time.UTC()
-		v.queue.now = maxTime(v.queue.now, v.time)
-	}
+	step := v.advanceClock(r)
+	result := v.applyEvent(r)
+	result.ClockStep = step
+	return result
+}
+
+func (v *View) applyEvent(r *journal.Record) Result {
 	if r.Err != nil {
 		v.recordUnreadable(r)
 		return Result{Verdict: Invalid, Reason: r.Err.Error()}

@@ -219,6 +219,11 @@ func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern,
 			k.server, response.Status))
 	}
 
+	// A single instance that has started with a wrong clock has nothing else to compare it with.
+	if at, err := http.ParseTime(response.Header.Get("Date")); err == nil && time.Until(at).Abs() > api.MaxClockSkew {
+		says := api.DescribeSkew("journald", time.Until(at), "this machine") + api.ClockAdvice
+		concerns = append(concerns, concern{Name: "clock", Says: says, code: checkWarning})
+	}
 	for line := range strings.Lines(string(text)) {
 		mark, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		name, detail, _ := strings.Cut(rest, ": ")

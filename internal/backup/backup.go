@@ -25,6 +25,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -50,6 +51,9 @@ type Options struct {
 	Absent func() []string
 
 	Logger *slog.Logger
+
+	// Place is [replay.Position.In] for the current view.
+	Place func(replay.Position) replay.Position
 }
 
 // Backup looks after the archive of a running journal.

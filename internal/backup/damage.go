@@ -133,7 +133,7 @@ func (b *Backup) ensureRestore(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("a restore would fail: %w", err)
 	}
-	if s := a.UsableSnapshots(); v.Sequence() == 0 || (len(s) > 0 && v.Time().Sub(s[0].Time) < snapshotInterval) {
+	if s := a.UsableSnapshots(); v.Sequence() == 0 || (len(s) > 0 && v.Time().Sub(s[0].Time).Abs() < snapshotInterval) {
 		return nil
 	}
 	return b.archiveView(ctx, v)

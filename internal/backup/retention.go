@@ -13,9 +13,11 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
+	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -90,17 +92,21 @@ func (b *Backup) nextCut(ctx context.Context, info *natslog.Info) (uint64, error
 		return 0, err
 	}
 	now, limit := b.opts.Now(), min(b.opts.Archive.Last(), info.Last-1)
-	age := now.Sub(oldest[0].Time)
-	var before time.Time
+	ago := func(age time.Duration) replay.Position { return b.opts.Place(replay.Position{Time: now.Add(-age)}) }
+	var before replay.Position
 	switch {
-	case age > b.opts.Keep+b.opts.Keep/cutsPerKeep:
-		before = now.Add(-b.opts.Keep)
-	case info.Bytes > info.MaxBytes/2 && age > minAge:
-		before, limit = now.Add(-minAge), min(limit, info.First+info.Messages/4)
+	case ago(b.opts.Keep+b.opts.Keep/cutsPerKeep).Before(oldest[0].Sequence, oldest[0].Time):
+		before = ago(b.opts.Keep)
+	case info.Bytes > info.MaxBytes/2 && ago(minAge).Before(oldest[0].Sequence, oldest[0].Time):
+		before, limit = ago(minAge), min(limit, info.First+info.Messages/4)
 	default:
 		return 0, nil
 	}
-	kept, err := b.opts.Archive.SequenceIn(ctx, before, info.First, limit)
+	if before.Floor != 0 || before.Ceiling != 0 { // the archive's index needs rising times
+		kept, err := records.New(b.opts.Log).Search(ctx, before.Time, max(before.Floor, info.First), before.Ceiling)
+		return min(max(kept, 1)-1, limit), err
+	}
+	kept, err := b.opts.Archive.SequenceIn(ctx, before.Time, info.First, limit)
 	b.opts.Archive.Distrust(err)
 	return max(kept, 1) - 1, err
 }

@@ -72,8 +72,7 @@ func NewViews(log Log, snapshots Archive, logger *slog.Logger) *Views {
 // historicView is the view at one position of the journal.
 type historicView struct {
 	sequence uint64
-	// time of the newest record in the view. It never decreases from one
-	// record to the next.
+	// time of the newest record in the view
 	time           time.Time
 	nextRecordTime time.Time // time of the next record, if known
 
@@ -89,7 +88,7 @@ func (hv *historicView) isAt(position replay.Position, last uint64) bool {
 	}
 
 	// The view is valid from its newest record until the next one, if any.
-	return !hv.time.After(position.Time) && (hv.sequence == last || position.Time.Before(hv.nextRecordTime))
+	return !position.After(hv.sequence, hv.time) && (hv.sequence == last || position.After(hv.sequence+1, hv.nextRecordTime))
 }
 
 // reader returns a reader of the view at a time in the past.
@@ -229,7 +228,7 @@ func (h *Views) nearestSnapshot(
 		return view.New(), nil
 	}
 	v, err := h.archive.View(ctx, func(s archive.Snapshot) bool {
-		return s.Sequence <= end && (position.Sequence > 0 || !s.Time.After(position.Time))
+		return s.Sequence <= end && !position.After(s.Sequence, s.Time)
 	})
 	if err != nil && ctx.Err() == nil {
 		h.logger.ErrorContext(ctx, "can't read a snapshot, replaying from the first record",
@@ -285,7 +284,7 @@ func (h *Views) replay(
 // time.
 func (hv *historicView) apply(batch []journal.Record, position replay.Position, end uint64) error {
 	for i := range batch {
-		if position.Sequence == 0 && batch[i].Time.After(position.Time) {
+		if position.Sequence == 0 && position.After(batch[i].Sequence, batch[i].Time) {
 			hv.nextRecordTime = batch[i].Time
 			return errStopReading
 		}

@@ -17,6 +17,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
 )
 
 // listTimeout is the time for which a start waits for the archive.
@@ -117,6 +119,10 @@ func (n *Node) newBackup() *backup.Backup {
 		Now:        time.Now,
 		Active:     func() bool { return n.Projector.Status().Active },
 		Unprepared: func() []string { return n.status.UnpreparedForRetention() },
+		Place: func(p replay.Position) replay.Position {
+			n.Projector.Read(func(v *view.View) { p = p.In(v) })
+			return p
+		},
 		Absent: func() []string {
 			if n.effective.NATS.Embedded {
 				return nil // the gateway refuses them

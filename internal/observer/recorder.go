@@ -378,6 +378,9 @@ func (r *Recorder) activeElections() []Key {
 // interruption, and a later call closes it. Closing it with until equal to
 // since states that nothing was missed after all.
 func (r *Recorder) Interrupted(ctx context.Context, since, until time.Time) error {
+	if !until.IsZero() && since.UTC().After(until) { // the clock has stepped back
+		since = until
+	}
 	for _, group := range r.observedGroups() {
 		gap := &journal.Watch{Target: r.sourceName, Gap: true, Since: since.UTC(), Until: until.UTC()}
 		if _, err := r.appendEvents(ctx, Key{Group: group}, time.Now(), gap); err != nil {

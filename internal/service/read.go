@@ -14,9 +14,15 @@ func (s *Service) CurrentView() *history.Moment {
 	return &history.Moment{Read: s.opts.Projector.ReadLive}
 }
 
+// Place makes a position unambiguous, in case the journal's clock has stepped back.
+func (s *Service) Place(position replay.Position) replay.Position {
+	s.opts.Projector.Read(func(v *view.View) { position = position.In(v) })
+	return position
+}
+
 // ViewAt returns the view at a time or a sequence in the past.
 func (s *Service) ViewAt(ctx context.Context, position replay.Position) (*history.Moment, error) {
-	reader, err := s.historicViews.At(ctx, position, time.Now())
+	reader, err := s.historicViews.At(ctx, s.Place(position), time.Now())
 	if err != nil || position.Time.IsZero() {
 		return reader, err
 	}

@@ -65,6 +65,7 @@ func (s *Service) Records(
 	if q.Subjects, err = s.subjectsToRead(ctx, filter); err != nil {
 		return nil, 0, err
 	}
+	q, to = s.placeQuery(q), s.Place(to)
 	q.Page = limit + 1 // the extra record becomes the cursor of the next page
 
 	release, err := s.recordPages.Await(ctx)
@@ -96,6 +97,12 @@ func (s *Service) Records(
 
 	page, err = s.verdicts.Describe(ctx, found)
 	return page, next, err
+}
+
+func (s *Service) placeQuery(q records.Query) records.Query {
+	since := s.Place(replay.Position{Time: q.Since})
+	q.Floor, q.Ceiling = since.Floor, since.Ceiling
+	return q
 }
 
 // Record reads one record, without a check of the sender's part. It asks the
@@ -131,7 +138,7 @@ func (s *Service) Follow(ctx context.Context, from uint64, fn func([]journal.Rec
 // it returns the sequence of the next record.
 func (s *Service) SequenceAt(ctx context.Context, at time.Time) (uint64, error) {
 	sequence := uint64(0)
-	err := s.paced.Each(ctx, records.Query{Since: at, Page: 1}, func(r *journal.Record) bool {
+	err := s.paced.Each(ctx, s.placeQuery(records.Query{Since: at, Page: 1}), func(r *journal.Record) bool {
 		sequence = r.Sequence
 		return false
 	})

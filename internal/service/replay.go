@@ -19,6 +19,7 @@ import (
 // A decision depends on all records of its group. So a reader of some components
 // can't fold them itself, and the service folds the whole group for it.
 func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error {
+	o.From, o.To = s.Place(o.From), s.Place(o.To)
 	query := records.Query{Subjects: []string{records.Subject(o.Group, allComponents, ""), records.Takeovers()}}
 	if o.Group == "" || o.Group == "_" {
 		var err error

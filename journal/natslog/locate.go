@@ -37,7 +37,12 @@ func (l *Log) acknowledgeStored(r *appendRequest) error {
 	ctx, cancel := context.WithCancel(l.lifetime)
 	defer cancel()
 	defer context.AfterFunc(r.ctx, cancel)()
-	return l.acknowledgeSelected(ctx, recent, r.pendingMessages())
+	pending := r.pendingMessages()
+	if err := l.acknowledgeSelected(ctx, recent, pending); err != nil || len(r.pendingMessages()) < len(pending) {
+		return err
+	}
+	// After a step of its clock the server remembers ids for longer, and can't seek by time.
+	return l.acknowledgeSelected(ctx, consumerConfigFrom(info.Last-min(info.Last, 32*newestRecordsSearched)+1), pending)
 }
 
 // newestRecordsSearched limits a search that delays other callers. Most repeated

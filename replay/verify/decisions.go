@@ -303,6 +303,12 @@ func describeDecision(data journal.Data) string {
 
 // recordApplied updates the checker after the view has applied a record.
 func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) {
+	if step := result.ClockStep; step != nil && step.Undone == 0 {
+		dc.takeoverTime = step.To
+		for _, current := range dc.groupVersions {
+			current.startTime = step.To
+		}
+	}
 	if _, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
 		dc.takeoverTime = dc.view.Time()
 	}

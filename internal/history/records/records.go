@@ -6,10 +6,12 @@ package records
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -20,6 +22,9 @@ type Query struct {
 	Since    time.Time // time of the first record; it takes precedence over From
 	Subjects []string  // filters in which * matches one token; if empty, all match
 	Page     int       // number of records that the caller expects to read
+
+	// Floor and Ceiling are the bounds of Since if the journal's clock has stepped back.
+	Floor, Ceiling uint64
 }
 
 // Reader reads records from the journal.
@@ -86,33 +91,51 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 // resolveTime replaces q.Since by a sequence, if that time falls among the
 // records that were imported from another journal. The server can't seek to
 // those by time: it knows when they were imported, not when they were first
-// written.
+// written. Nor can it seek across a step of the clock.
 func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
+	if q.Floor != 0 || q.Ceiling != 0 {
+		from, err := r.Search(ctx, q.Since, q.Floor, q.Ceiling)
+		q.From, q.Since = from, time.Time{}
+		return q, err
+	}
 	lastImported := r.log.Imported()
 	if q.Since.IsZero() || lastImported <= r.log.LastCut() {
 		return q, nil
 	}
 
-	// Binary search for the first imported record at or after q.Since. This
-	// assumes rising times, so the result may be off near a point at which
-	// the original server's clock was changed.
 	cut := r.log.LastCut()
-	low, high := cut+1, lastImported+1
-	for low < high {
-		middle := low + (high-low)/2
-		found, err := r.log.Read(ctx, middle, 1)
-		if err != nil {
-			return q, err
-		}
-		if len(found) > 0 && found[0].Time.Before(q.Since) {
-			low = middle + 1
-		} else {
-			high = middle
-		}
+	low, err := r.Search(ctx, q.Since, cut+1, lastImported+1)
+	if err != nil {
+		return q, err
 	}
-
 	if mayBeArchived := cut > 0 && low == cut+1; low <= lastImported && !mayBeArchived {
 		q.From, q.Since = low, time.Time{}
 	}
 	return q, nil
+}
+
+// Search returns the first sequence at or after a time, from floor to ceiling. The times
+// in between must rise. A ceiling of 0 is the next record of the journal.
+func (r *Reader) Search(ctx context.Context, at time.Time, floor, ceiling uint64) (uint64, error) {
+	if ceiling == 0 {
+		last, err := r.log.Last(ctx)
+		if err != nil {
+			return 0, err
+		}
+		ceiling = last + 1
+	}
+	floor = max(floor, 1)
+	// The stream's first record comes first, so that the archive is read only if it is needed.
+	for next := max(floor, min(r.log.LastCut()+1, ceiling-1)); floor < ceiling; next = floor + (ceiling-floor)/2 {
+		found, err := r.log.Read(ctx, next, 1)
+		switch {
+		case errors.Is(err, api.ErrLost), len(found) > 0 && found[0].Time.Before(at):
+			floor = next + 1
+		case err != nil:
+			return 0, err
+		default:
+			ceiling = next
+		}
+	}
+	return floor, nil
 }

@@ -30,10 +30,11 @@ const (
 
 // announcement is an instance's message to the others.
 type announcement struct {
-	Instance string `json:"instance"`
-	Version  string `json:"version"`
-	Rules    int    `json:"rules"`            // the newest version of the rules that it knows
-	Leaving  bool   `json:"leaving,omitzero"` // it shuts down
+	Instance string    `json:"instance"`
+	Version  string    `json:"version"`
+	Rules    int       `json:"rules"`            // the newest version of the rules that it knows
+	Leaving  bool      `json:"leaving,omitzero"` // it shuts down
+	Time     time.Time `json:"time,omitzero"`
 	Progress
 
 	// ArchiveFault is passed on because only the active instance writes, checks and cuts.
@@ -44,6 +45,7 @@ type announcement struct {
 type peer struct {
 	announcement
 	heardAt time.Time
+	skew    time.Duration // by which its clock is ahead
 }
 
 // joinRollCall listens to the other instances until leave is called.
@@ -66,7 +68,7 @@ func (s *Sampler) announce(leaving bool) {
 		return
 	}
 	own := s.ownAnnouncement()
-	own.Leaving, own.ArchiveFault = leaving, s.archiveFault()
+	own.Leaving, own.ArchiveFault, own.Time = leaving, s.archiveFault(), time.Now()
 	if text, err := json.Marshal(own); err == nil {
 		_ = conn.Publish(rollCallSubject, text)
 	}
@@ -84,9 +86,11 @@ func (s *Sampler) hear(m *nats.Msg) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	previous, next := s.peers[a.Instance], peer{announcement: a, heardAt: time.Now()}
+	next.skew = skewOf(&previous, &next)
 	delete(s.peers, a.Instance)
 	if !a.Leaving && len(s.peers) < maxPeers {
-		s.peers[a.Instance] = peer{a, time.Now()}
+		s.peers[a.Instance] = next
 	}
 }
 

@@ -47,7 +47,7 @@ func (s *Sampler) Report() Report {
 		wanted = max(wanted, 3)
 	}
 
-	takeover, isDataGone := s.opts.Progress().Epoch, s.isDataGone.Load()
+	progress, isDataGone := s.opts.Progress(), s.isDataGone.Load()
 	r.Unreadable = map[string]bool{}
 	for key, fault := range s.opts.Credentials {
 		r.Unreadable[key] = fault() != nil
@@ -79,8 +79,8 @@ func (s *Sampler) Report() Report {
 		case r.Active != api.True:
 		case seen.fault != "":
 			o.State, o.Fault = api.Blind, seen.fault
-		case seen.takeover != 0 && seen.takeover < takeover: // it has not caught up on this instance
-		case time.Since(seen.at) < observingWithin:
+		case seen.takeover != 0 && seen.takeover < progress.Epoch: // it has not caught up on this instance
+		case time.Since(seen.at).Abs() < observingWithin:
 			o.State = api.Observing
 		}
 		r.Observers = append(r.Observers, o)
@@ -99,6 +99,7 @@ func (s *Sampler) Report() Report {
 		r.Checks = append(r.Checks, api.Concern{Name: "data", Severity: api.Critical, Detail: "the data directory of this instance " +
 			"was deleted, so what it has stored is lost when it stops; try `journald export` before that"})
 	}
+	s.reportClock(&r, progress.ClockStep)
 	s.reportReceivers(&r)
 	s.reportArchive(&r)
 	return r

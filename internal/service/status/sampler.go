@@ -25,6 +25,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal/natslog"
+	"github.com/leadership-journal/journald/view"
 )
 
 const (
@@ -85,6 +86,8 @@ type Progress struct {
 	Epoch   uint64 `json:"epoch"` // sequence of the newest takeover in its view
 	Acting  string `json:"-"`     // instance of that takeover
 
+	ClockStep view.ClockStep `json:"-"` // the last one, or zero
+
 	// Retention is set if the instance can read a journal that is cut.
 	Retention bool `json:"retention,omitzero"`
 }
@@ -105,6 +108,7 @@ type Sampler struct {
 	receivers []api.Receiver
 	archive   *api.Archive
 	notifying outcome // fails while the state of a receiver is not known
+	clock     wallClock
 	renewal   outcome
 	activity  outcome // fails while no instance is known to be active
 	holder    string  // of the active instance's lease; empty if it is free
@@ -264,6 +268,7 @@ func (s *Sampler) sampleActivity(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.activity.set(isActive)
+	s.clock.read()
 }
 
 func (s *Sampler) readHolder(ctx context.Context) (instance string, err error) {

@@ -1,0 +1,35 @@
+package projector
+
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/view"
+)
+
+// clockSteppedBack moves the times that the core keeps by the log's clock (rule ClockStep).
+// Backoffs end early. Leases need nothing, since they go by the monotonic clock.
+func (c *Core) clockSteppedBack(step *view.ClockStep) {
+	moved := func(at time.Time) time.Time {
+		if at.IsZero() {
+			return at
+		}
+		return step.To.Add(min(at.Sub(step.From), 0))
+	}
+	live := &c.leases.liveness
+	c.resumedAt, live.Since = moved(c.resumedAt), moved(live.Since)
+	for _, times := range []map[view.Holder]time.Time{live.Stale, live.Lapsed} {
+		for holder, at := range times {
+			times[holder] = moved(at)
+		}
+	}
+	for holder, e := range live.Ended {
+		e.Since, e.Renewed = moved(e.Since), moved(e.Renewed)
+		live.Ended[holder] = e
+	}
+	clear(c.groupBackoffUntil)
+	for _, w := range c.writers {
+		if w.retryAt = moved(w.retryAt); w.lastReelectionCause.After(step.To) {
+			w.lastReelectionCause = step.To // as in the view
+		}
+	}
+}

@@ -1,0 +1,55 @@
+//go:build faults
+
+package backup_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/wallclock"
+)
+
+func TestClockIsWrongForAMoment(t *testing.T) {
+	t.Parallel()
+	for name, step := range map[string]time.Duration{"ahead": 9000 * time.Hour, "behind": -9000 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, 1)
+			program, err := wallclock.Open(s.program)
+			require.NoError(t, err)
+			s.more = withRetention + "defaults: {policy: {leaderlessAfter: 1s}}\n"
+			s.start()
+			s.awaitCut(1)
+			leaders := map[string]string{} // by time
+			lead := func() {
+				s.publish(1)
+				leaders[time.Now().Format(time.RFC3339Nano)] = fmt.Sprintf("s%d:1", s.published.Load())
+			}
+			lead()
+			s.run("pause", "g", "--for", "1h", "--reason", "maintenance")
+
+			require.NoError(t, program.Set(s.members[0].cmd.Process, step))
+			s.publish(20)
+			s.awaitOutput("the clock of m0 stepped", "check")
+			require.NoError(t, program.Set(s.members[0].cmd.Process, 0))
+			lead()
+			lead()
+
+			from := time.Now().Format(time.RFC3339Nano)
+			s.run("publish", "revoke", "g/c", "candidate=a", fmt.Sprint("session=s", s.published.Load()), "reason=crashed")
+			s.awaitOutput("NoLeader", "check")
+			s.fails("Paused", "check")
+			events := s.run("events", "--from", from)
+			require.Contains(t, events, "revoke")
+			require.NotContains(t, events, "confirm ")
+			for at, leader := range leaders {
+				require.Contains(t, s.run("get", "leaders", "--at", at), leader)
+			}
+			s.cut()
+			s.restart()
+			s.audit()
+		})
+	}
+}

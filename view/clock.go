@@ -1,0 +1,150 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// Records are dated by the wall clock of the log's leader, which may be wrong. A view that
+// kept the highest time would stand still for as long as that clock was ahead. So its time
+// follows a step back, and no date in it lies in the future (rule ClockStep).
+
+const (
+	// maxClockSkew is the largest step back for which the view's time stands still instead.
+	maxClockSkew = 10 * time.Second
+
+	// maxLeapDelay limits the time for which a deadline waits after the clock has leapt over it.
+	maxLeapDelay = time.Hour
+
+	maxClockSteps = 64
+	maxLeaps      = 8
+)
+
+// ClockStep is a step back of the journal's clock.
+type ClockStep struct {
+	Sequence uint64    `json:"sequence"` // the first record after it
+	From     time.Time `json:"from"`
+	To       time.Time `json:"to"`
+
+	// AheadSince is the first record that was dated ahead, if the step takes back a leap
+	// forward. If it is 0, the records don't tell which of the two times is wrong.
+	AheadSince uint64 `json:"aheadSince,omitzero"`
+
+	// Undone is the record with which the clock has leapt forward again, or 0.
+	Undone uint64 `json:"undone,omitzero"`
+}
+
+// leap is a time without records: journald was idle or down, or the clock was set forward.
+type leap struct {
+	Sequence uint64    `json:"sequence"`
+	From     time.Time `json:"from"`
+	To       time.Time `json:"to"`
+	Undoes   bool      `json:"undoes,omitzero"` // a step back
+}
+
+func (l leap) length() time.Duration { return l.To.Sub(l.From) }
+
+// clockHistory is what the view remembers of its clock. Like the time, it is not hashed.
+type clockHistory struct {
+	Steps []ClockStep `json:"steps,omitempty"`
+	Leaps []leap      `json:"leaps,omitempty"` // each is longer than all later ones
+
+	// Moved has the dates from before the last step, by their paths, while it may be undone.
+	Moved map[string]time.Time `json:"moved,omitempty"`
+
+	// Released has the times at which the folds of released clients stand still, by group.
+	Released map[string]time.Time `json:"released,omitempty"`
+}
+
+// TimeOf returns the time that the view will have after the next record.
+func (v *View) TimeOf(r *journal.Record) time.Time {
+	if r.Time.After(v.time) || (feature.ClockSteps.In(v.rulesVersion) && v.time.Sub(r.Time) > maxClockSkew && !r.Time.IsZero()) {
+		return r.Time.UTC()
+	}
+	return v.time
+}
+
+// ClockSteps returns the latest steps, the oldest first. The caller must not change them.
+func (v *View) ClockSteps() []ClockStep { return v.clock.Steps }
+
+// SequencesAround returns the range of records among which a time must be looked for, from floor
+// to before ceiling. Their times rise. 0 means no bound. A time that the clock has shown twice
+// means the second occasion, unless that step was undone.
+func (v *View) SequencesAround(at time.Time) (floor, ceiling uint64) {
+	for _, s := range slices.Backward(v.clock.Steps) {
+		switch {
+		case s.Undone == 0 && !at.Before(s.To):
+			return s.Sequence, ceiling
+		case s.Undone != 0 && !at.Before(s.From):
+			return s.Undone, ceiling
+		}
+		ceiling = s.Sequence
+	}
+	return 0, ceiling
+}
+
+// advanceClock sets the time for a record. It returns the step that this makes or undoes, or nil.
+func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
+	from, to := v.time, v.TimeOf(r)
+	v.time, v.queue.now = to, maxTime(v.queue.now, to)
+	if !feature.ClockSteps.In(v.rulesVersion) {
+		return nil
+	}
+	if to.Before(from) {
+		return v.stepBack(ClockStep{Sequence: r.Sequence, From: from, To: to})
+	}
+
+	h := &v.clock
+	l := leap{Sequence: r.Sequence, From: from, To: to}
+	if n := len(h.Steps); n > 0 && !to.Before(h.Steps[n-1].From) && from.Before(h.Steps[n-1].From) {
+		last := &h.Steps[n-1]
+		if l.Undoes = last.AheadSince == 0 && l.length() >= last.From.Sub(last.To); l.Undoes {
+			last.Undone = r.Sequence
+			v.restoreDates(last)
+			step = new(*last)
+		}
+		h.Moved = nil
+	}
+	if l.length() > maxClockSkew {
+		h.Leaps = slices.DeleteFunc(h.Leaps, func(older leap) bool { return older.length() <= l.length() })
+		h.Leaps = append(h.Leaps[:min(len(h.Leaps), maxLeaps-1)], l)
+	}
+	return step
+}
+
+func (v *View) stepBack(step ClockStep) *ClockStep {
+	h := &v.clock
+	if i := slices.IndexFunc(h.Leaps, func(l leap) bool { return l.To.After(step.To) }); i >= 0 {
+		if l := h.Leaps[i]; !l.Undoes && step.From.Sub(step.To) <= l.length()+maxClockSkew {
+			step.AheadSince = l.Sequence
+		}
+		h.Leaps = h.Leaps[:i]
+	}
+	h.Steps = keepNewest(append(h.Steps, step), maxClockSteps)
+	v.queue.now = step.To
+	v.moveDatesBack(&step)
+	return &step
+}
+
+// Postponed returns the time at which a deadline should count as passed, if acting on it can't be
+// taken back. It is later if the clock has leapt over the deadline, since the clock may be wrong.
+// After a real downtime the delay is a tenth of the time by which the deadline was missed.
+func (v *View) Postponed(deadline time.Time) time.Time {
+	for _, l := range v.clock.Leaps {
+		if deadline.After(l.From) && deadline.Before(l.To) {
+			return l.To.Add(min(deadline.Sub(l.From), l.To.Sub(deadline)/10, maxLeapDelay))
+		}
+	}
+	return deadline
+}
+
+// deadlineSurelyPassed is deadlinePassed for the end of an order, and for forgetting.
+func (d *decider) deadlineSurelyPassed(deadline time.Time) bool {
+	if d.liveness.Postponed != nil {
+		deadline = d.liveness.Postponed(deadline)
+	}
+	return d.deadlinePassed(deadline)
+}
