@@ -62,7 +62,7 @@ nats:
   #   routes: ["nats://10.0.0.2:6222", "nats://10.0.0.3:6222"]
   #   ca: ""                    # mutual TLS: each server shows tls.cert, which this CA has signed for its host in routes
   #
-  # Or use external NATS servers (2.12 or newer, with memory storage allowed): set embedded: false, and maxBytes, which has no
+  # Or use external NATS servers (2.12.3 or newer, with memory storage allowed): set embedded: false, and maxBytes, which has no
   # default then.
   # url: "nats://a:4222,nats://b:4222"
   # credentials: /etc/leader-journald/journald.creds

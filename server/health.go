@@ -169,6 +169,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 			return readinessCheck{
 				name:       "appends",
 				isOptional: true,
+				isCritical: s.opts.Cluster == nil && errors.Is(err, journal.ErrNoSpace), // nobody can be elected
 				detail:     "nothing can be stored: " + err.Error() + fullDiskAdvice(err),
 			}
 		}

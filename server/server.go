@@ -110,6 +110,10 @@ type Options struct {
 	// nil. Optional.
 	AppendObstacle func() error
 
+	// AdoptRebuild finishes the rebuild of the stream for a lost instance, and reports
+	// whether there was one. It may be nil.
+	AdoptRebuild func(ctx context.Context, lost string) (bool, error)
+
 	// Cluster is nil for a single instance, and on other NATS servers.
 	Cluster Cluster
 

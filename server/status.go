@@ -92,16 +92,14 @@ func (s *Server) deleteMember(w http.ResponseWriter, r *http.Request) error {
 	if _, err := parseQuery(r.URL.RawQuery); err != nil {
 		return err
 	}
-	if s.opts.Cluster == nil {
-		return api.NewError(http.StatusConflict, "no-cluster",
-			"this instance has no nats.cluster, so there is no member to remove; "+
-				"with nats.url, stop the instance, or remove the server with the tools of NATS")
-	}
-
 	ctx, cancel := context.WithTimeout(r.Context(), removalTimeout)
 	defer cancel()
 	name := r.PathValue("name")
-	switch err := s.opts.Cluster.RemoveMember(ctx, name); {
+	switch err := s.removeMember(ctx, name); {
+	case errors.Is(err, errors.ErrUnsupported):
+		return api.NewError(http.StatusConflict, "no-cluster",
+			"this instance has no nats.cluster, so there is no member to remove; "+
+				"with nats.url, stop the instance, or remove the server with the tools of NATS")
 	case errors.Is(err, api.ErrNoSuchMember):
 		return api.NewError(http.StatusNotFound, "no-member", err.Error())
 	case errors.Is(err, api.ErrRemovalRefused):
@@ -114,4 +112,19 @@ func (s *Server) deleteMember(w http.ResponseWriter, r *http.Request) error {
 	s.log.InfoContext(ctx, "member removed", "member", name, "by", access.NameFromContext(ctx))
 	writeJSON(w, http.StatusOK, &api.Removal{Removed: name})
 	return nil
+}
+
+// removeMember first finishes what only that instance could. With nats.url there is nothing else to do.
+func (s *Server) removeMember(ctx context.Context, name string) (err error) {
+	var isAdopted bool
+	if report := s.opts.Status.Report(); s.opts.AdoptRebuild != nil && !report.IsReachable(name) {
+		isAdopted, err = s.opts.AdoptRebuild(ctx, name)
+	}
+	switch {
+	case err == nil && s.opts.Cluster != nil:
+		return s.opts.Cluster.RemoveMember(ctx, name)
+	case err == nil && !isAdopted:
+		return errors.ErrUnsupported
+	}
+	return err
 }

@@ -87,7 +87,7 @@ func TestTimeStandsStillForSkewAndUnderReleasedRules(t *testing.T) {
 func TestUndoneStepRestoresAnyState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t)
-		g.rules = view.Rules
+		g.batches = true // which keeps the newest rules
 		g.takeover()
 		for range g.length(40) {
 			g.step()

@@ -209,7 +209,7 @@ func TestLateRedelivery(t *testing.T) {
 				continue
 			}
 			v := restoreCopy(t, g.view)
-			r.Sequence = v.Sequence() + 1
+			r.Sequence, r.Time = v.Sequence()+1, v.Time()
 			second := v.Apply(&r)
 			require.Equal(t, want, stateOf(t, v), "the %s at %d, now %s", r.Event.Data.Kind(), i+1, second.Verdict)
 		}

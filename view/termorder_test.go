@@ -199,7 +199,7 @@ func TestWrongGuessHeals(t *testing.T) {
 func TestLimitOfEarlyConfirms(t *testing.T) {
 	f := newTestJournal(t)
 	for age := range 40 {
-		f.now = epoch.Add(-time.Duration(age) * time.Second)
+		f.now = epoch.Add(-time.Duration(age) * time.Second / 4)
 		f.publish("web", &journal.Confirm{Candidate: "k", Session: sessionOf(age), Address: "a", Attempt: 1})
 	}
 	f.now = epoch

@@ -3,15 +3,15 @@ package ledger
 import (
 	"fmt"
 
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
 // remedy is the advice at the end of all errors about a damaged journal.
-const remedy = natslog.Remedy + ". If the seals are wrong and not the journal, " +
+const remedy = natsconn.HoleRemedy + ". If the seals are wrong and not the journal, " +
 	"as after restoring a backup of the journal alone, " +
-	"remove the stream " + streamName + " (with the embedded server, its directory in the data directory): " +
+	"save and then remove the stream " + streamName + " (with the embedded server, move its directory out of the data directory): " +
 	"journald then seals the journal again"
 
 // errRecordAltered reports a record that differs from the sealed one.

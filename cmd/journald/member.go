@@ -24,7 +24,9 @@ func newMember(r *remote) *cobra.Command {
 		Use:   "remove NAME",
 		Short: "Take a member out of the cluster",
 		Long: "Take a member out of the cluster, such as one whose machine is lost. It no longer\n" +
-			"counts for the majority. journald refuses if the others would have no majority.\n\n" +
+			"counts for the majority. journald refuses if the others would have no majority.\n" +
+			"If it has died while it began retention, this finishes that step, also with nats.url.\n" +
+			"Its process must then have ended, and not merely be frozen or cut off.\n\n" +
 			"Exit codes:\n" +
 			"  0  removed\n" +
 			"  2  there is no such member\n" +

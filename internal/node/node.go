@@ -358,6 +358,7 @@ func (n *Node) newServer(
 		ConfirmedEnd:   n.confirmedEnd,
 		Durability:     n.durability,
 		AppendObstacle: n.Log.Obstacle,
+		AdoptRebuild:   n.adoptRebuild,
 		Logger:         n.logger,
 		Access:         n.access.Load,
 		HasApprovals:   n.hasApprovals,
@@ -418,6 +419,8 @@ func (n *Node) run(ctx context.Context) error {
 	}
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
+	serving.start("journald needs a restart", n.awaitHole)
+	serving.start("watch the rebuild", n.watchRebuild)
 	serving.start("another part has stopped", func(ctx context.Context) error {
 		select {
 		case <-projecting.ctx.Done():

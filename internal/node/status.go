@@ -41,6 +41,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 func (n *Node) progress() status.Progress {
 	s := n.Projector.Status()
 	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch, Retention: n.backup != nil && n.backup.IsPrepared()}
+	if embedded := n.Log.Server(); embedded != nil {
+		p.Store = embedded.MaxStore()
+	}
 	n.Projector.Read(func(v *view.View) {
 		_, p.Acting = v.Projector()
 		if steps := v.ClockSteps(); len(steps) > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -86,23 +87,16 @@ func (l *Log) openStream(ctx context.Context) error {
 
 		have, want := l.stream.CachedInfo().Config, want
 		if l.opts.Server != nil {
+			want.MaxBytes = l.wantedSize(ctx, math.MaxInt64)
 			want.Replicas = 1 // an embedded cluster adds replicas when it has the members
 		}
 		if unmet := unmetRequirements(&have, &want); len(unmet) > 0 {
 			return &unmetRequirementsError{unmet: unmet}
 		}
-
-		if have.MaxBytes > want.MaxBytes {
-			l.logger.Info("the journal stays as large as it is",
-				"maxBytes", have.MaxBytes, "configured", want.MaxBytes)
+		if err := l.checkNewStreamsAreSafe(); err != nil && l.opts.Retention && !HasRetention(l.stream.CachedInfo()) {
+			return err
 		}
-		if have.MaxBytes >= want.MaxBytes {
-			return nil
-		}
-		l.logger.Info("journal enlarged", "from", have.MaxBytes, "to", want.MaxBytes)
-		have.MaxBytes = want.MaxBytes
-		l.stream, err = l.js.UpdateStream(ctx, have)
-		return err
+		return l.enlarge(ctx)
 	})
 }
 
@@ -120,6 +114,10 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (
 			return nil, fmt.Errorf("%w: %w", ErrMissing, err)
 		}
 	}
+	if err := l.checkNewStreamsAreSafe(); err != nil {
+		return nil, err
+	}
+	config.MaxBytes = l.wantedSize(ctx, 0)
 	return l.js.CreateStream(ctx, config)
 }
 
@@ -167,8 +165,8 @@ func (e *unmetRequirementsError) Error() string {
 	}
 
 	if immutable.Len() > 0 {
-		return text.String() + "\nNo edit changes" + immutable.String() + ": remove the stream, and journald makes a new one. " +
-			"If it has records that you need, take another account for the journal."
+		return text.String() + "\nNo edit changes" + immutable.String() + ": take another account for the journal. " +
+			"Only if nobody needs its records, remove the stream, and journald makes a new one."
 	}
 	return text.String() + "\nRun: nats stream edit " + Name + flags.String()
 }

@@ -311,7 +311,7 @@ func (f *follower) gapError(ctx context.Context, got uint64) error {
 	if info.Last < got {
 		return fmt.Errorf("record %d came, and %s ends at %d: it no longer leads the stream", got, info.Leader, info.Last)
 	}
-	if err := f.checkNextRecordExists(ctx, got-1, info.Last); err != nil {
+	if err := f.checkNextRecordExists(ctx, got-1, &info); err != nil {
 		return err
 	}
 
@@ -327,10 +327,10 @@ func (f *follower) gapError(ctx context.Context, got uint64) error {
 // checkNextRecordExists returns a permanentError if the stream's leader doesn't
 // have the next record. The error reports all records up to the sequence last
 // as missing.
-func (f *follower) checkNextRecordExists(ctx context.Context, last, newest uint64) error {
+func (f *follower) checkNextRecordExists(ctx context.Context, last uint64, info *Info) error {
 	_, err := f.log.getMessage(ctx, f.nextSequence)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return &permanentError{holeError(f.nextSequence, last, newest)}
+		return &permanentError{info.blame(holeError(f.nextSequence, last, info.Last))}
 	}
 	return err
 }
@@ -353,7 +353,7 @@ func (f *follower) checkIdle(ctx context.Context, gotHeartbeat bool) error {
 	if err != nil || info.Last < f.nextSequence {
 		return err
 	}
-	if err := f.checkNextRecordExists(ctx, info.Last, info.Last); err != nil {
+	if err := f.checkNextRecordExists(ctx, info.Last, &info); err != nil {
 		return err
 	}
 

@@ -75,7 +75,7 @@ type Options struct {
 	Restoring bool
 
 	// MaxBytes is the size of the journal. It can only be raised. It is
-	// required with URL; the default for Server is 70 % of its store.
+	// required with URL; the default for Server is 70 % of the smallest member's store.
 	MaxBytes int64
 
 	Replicas int    // replicas of the stream; 0 means 1
@@ -144,6 +144,7 @@ type Log struct {
 	newestStored         atomic.Uint64   // highest sequence that is known to be stored
 	lastImportedSequence atomic.Uint64   // sequence of the last imported record, or 0
 	lastCut              atomic.Uint64
+	rebuilding           sync.Mutex // held by Rebuild and AdoptRebuild
 	hasRetention         atomic.Bool
 	lastPermissionDenial atomic.Pointer[permissionDenial]
 
@@ -257,9 +258,6 @@ func (l *Log) connectServer(ctx context.Context) error {
 			"set nats.maxBytes to at most %d, or nats.maxStore to at least %d",
 			l.opts.MaxBytes, srv.MaxStore(), largest, storesize.MinStore(l.opts.MaxBytes))
 	}
-	if l.opts.MaxBytes == 0 {
-		l.opts.MaxBytes = srv.MaxStore() / 10 * 7 // 70%, which leaves room for snapshots
-	}
 
 	l.durability = Durability{Verified: true, Detail: "the embedded server syncs every write"}
 	l.url = srv.ClientURL()
@@ -321,6 +319,9 @@ func (l *Log) connectURL(ctx context.Context) error {
 	l.url = l.opts.URL
 	var err error
 	if l.nc, err = l.connect(ctx, l.opts.URL, opts...); err != nil {
+		return err
+	}
+	if err := l.checkVersion(); err != nil && !l.opts.Existing {
 		return err
 	}
 	if have, want := l.nc.MaxPayload(), int64(maxMessageSize); have < want {

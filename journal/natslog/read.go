@@ -133,7 +133,7 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 			if l.isCut(sequence) {
 				continue
 			}
-			return records, holeError(sequence, sequence, info.Last)
+			return records, info.blame(holeError(sequence, sequence, info.Last))
 		}
 		if err != nil {
 			return records, fmt.Errorf("read record %d: %w", sequence, err)
@@ -149,11 +149,19 @@ func (l *Log) Read(ctx context.Context, from uint64, limit int) ([]journal.Recor
 // remedy.
 func holeError(first, last, newest uint64) error {
 	return fmt.Errorf("%w: %d to %d are missing, the newest is %d; %s",
-		journal.ErrHole, first, last, newest, Remedy)
+		journal.ErrHole, first, last, newest, natsconn.HoleRemedy)
+}
+
+// blame names the server whose copy has a hole.
+func (i *Info) blame(hole error) error {
+	if i.Leader == "" {
+		return hole
+	}
+	return fmt.Errorf("%w; the copy that was read is that of %s", hole, i.Leader)
 }
 
 // Remedy tells operators how to repair a journal with missing or altered
-// records.
+// records, once they know which copy is damaged. Errors don't give this advice.
 const Remedy = "don't go on from here: on a cluster stop the server, remove its copy, streams/" + Name +
 	" in its store, and start it, so that it fetches the stream from a replica; otherwise restore a backup"
 

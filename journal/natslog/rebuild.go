@@ -37,7 +37,8 @@ import (
 // An interruption before step 4 is undone, and a later one is completed. Neither
 // needs the archive. NATS has no conditional delete: an instance that was frozen
 // before step 5 would delete the stream that another one has opened meanwhile.
-// So only the instance that the note names takes the steps up to 7.
+// So only the instance that the note names takes the steps up to 7, until an
+// operator says that it is lost.
 
 const (
 	// RetentionMetadata is the key in the metadata of a stream that may be cut. Its
@@ -99,7 +100,24 @@ func (n *rebuildNote) streamConfig() jetstream.StreamConfig {
 // the archive. Rebuild returns when the journal takes events again. Since no other
 // instance may open the stream, it tries that for 10 s even after ctx has ended.
 func (l *Log) Rebuild(ctx context.Context, save func(ctx context.Context, last uint64) error) error {
+	if err := l.checkNewStreamsAreSafe(); err != nil {
+		return err
+	}
+	if note, err := readNote(ctx, l.js); note != nil && note.Instance != l.opts.Instance {
+		return note.foreignError()
+	} else if err != nil {
+		return err
+	}
+	l.rebuilding.Lock()
+	defer l.rebuilding.Unlock()
 	err := l.endOldStream(ctx, save)
+	l.settle(ctx)
+	_, infoErr := l.Info(ctx)
+	return cmp.Or(err, infoErr)
+}
+
+// settle repeats [SettleRebuild] until it succeeds, or ctx has been over for a while.
+func (l *Log) settle(ctx context.Context) {
 	settleCtx, giveUp := context.WithCancel(context.WithoutCancel(ctx))
 	defer giveUp()
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(maxPause, giveUp) })
@@ -113,8 +131,6 @@ func (l *Log) Rebuild(ctx context.Context, save func(ctx context.Context, last u
 		}
 		l.logger.WarnContext(ctx, "the rebuild of the stream has not ended, retrying", "error", failure)
 	}
-	_, infoErr := l.Info(ctx)
-	return cmp.Or(err, infoErr)
 }
 
 // endOldStream takes the steps 1 to 4.
@@ -196,17 +212,13 @@ func lookUp(ctx context.Context, js jetstream.JetStream, name string) (jetstream
 // SettleRebuild undoes or completes an interrupted [Log.Rebuild], if there is one.
 // If another instance has to, the error wraps [ErrRebuilding].
 func SettleRebuild(ctx context.Context, js jetstream.JetStream, instance string, logger *slog.Logger) error {
-	stored, err := lookUp(ctx, js, noteStream)
+	note, err := readNote(ctx, js)
 	if err != nil {
 		return err
 	}
-	if stored != nil {
-		var note rebuildNote
-		if err := json.Unmarshal([]byte(stored.CachedInfo().Config.Metadata["note"]), &note); err != nil {
-			return fmt.Errorf("read the metadata of the stream %s: %w", noteStream, err)
-		}
+	if note != nil {
 		if note.Instance != instance {
-			return fmt.Errorf("%w by the instance %s; if that has stopped, start it again under this name", ErrRebuilding, note.Instance)
+			return note.foreignError()
 		}
 		if err := note.replaceStream(ctx, js, logger); err != nil {
 			return err
@@ -216,7 +228,28 @@ func SettleRebuild(ctx context.Context, js jetstream.JetStream, instance string,
 		}
 		logStep(ctx, logger, "settled")
 	}
+	return openNewStream(ctx, js)
+}
 
+// readNote returns nil if no rebuild is under way.
+func readNote(ctx context.Context, js jetstream.JetStream) (note *rebuildNote, _ error) {
+	stored, err := lookUp(ctx, js, noteStream)
+	if stored == nil {
+		return nil, err
+	}
+	if err := json.Unmarshal([]byte(stored.CachedInfo().Config.Metadata["note"]), &note); err != nil {
+		return nil, fmt.Errorf("read the metadata of the stream %s: %w", noteStream, err)
+	}
+	return note, nil
+}
+
+func (n *rebuildNote) foreignError() error {
+	return fmt.Errorf("%w by the instance %s; if that has stopped, start it again under this name, "+
+		"on any machine and with an empty directory if its own is lost", ErrRebuilding, n.Instance)
+}
+
+// openNewStream takes step 8, if that is due.
+func openNewStream(ctx context.Context, js jetstream.JetStream) error {
 	s, err := lookUp(ctx, js, Name)
 	if s == nil || !isClosed(s.CachedInfo()) || IsBeingImported(s.CachedInfo()) {
 		return err

@@ -78,7 +78,7 @@ func TestRepairFromReplica(t *testing.T) {
 	read, err := l.Read(ctx, 1, 1000)
 	require.ErrorIs(t, err, journal.ErrHole, "%d records", len(read))
 	require.ErrorContains(t, err, "100 to 100 are missing")
-	require.ErrorContains(t, err, "remove its copy, streams/LEADERSHIP in its store")
+	require.ErrorContains(t, err, "the copy that was read is that of "+damaged)
 
 	nodes.StopNode(damaged)
 	require.NoError(t, os.RemoveAll(replica))

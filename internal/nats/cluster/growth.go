@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -31,7 +32,7 @@ func (m *Member) grow(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, single.Close(context.WithoutCancel(ctx))) }()
-	last, err := single.Last(ctx)
+	info, err := single.Info(ctx)
 	if err != nil {
 		return err
 	}
@@ -39,7 +40,11 @@ func (m *Member) grow(ctx context.Context) (err error) {
 		return err
 	}
 
-	opts := m.opts.Log
+	opts, last := m.opts.Log, info.Last
+	if opts.MaxBytes == 0 { // that of the smallest member, unless the records need more
+		store, _ := m.SmallestStore(ctx)
+		opts.MaxBytes = max(storesize.DefaultJournal(store), int64(min(2*info.Bytes, info.MaxBytes))) //nolint:gosec // was an int64
+	}
 	opts.Server, opts.Importing, opts.Known = running{m.Server}, true, last > 0
 	opts.Restoring = single.HasRetention()
 	log, err := natslog.Open(ctx, opts)

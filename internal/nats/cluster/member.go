@@ -91,7 +91,7 @@ func (m *Member) prepareDataDir(ctx context.Context) (tags []string, err error) 
 	if m.dir, err = datadir.Claim(path, role, m.opts.Log.Importing); err != nil {
 		return nil, err
 	}
-	if err := journalfiles.Check(ctx, path, m.logger); err != nil {
+	if err := journalfiles.Repair(ctx, path, m.logger); err != nil {
 		return nil, err
 	}
 	if err := m.dir.KeepCopy(); err != nil {
@@ -200,7 +200,7 @@ type copyCheck struct {
 
 func (c *copyCheck) step(context.Context) error {
 	if c.CopiesError() != nil {
-		c.copiesError.Store(new(cmp.Or(c.Server.CopiesError(), c.missingCopyError())))
+		c.copiesError.Store(new(cmp.Or(c.Server.CopiesError(), c.missingCopyError(), c.holeError())))
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -37,20 +38,29 @@ const maxAlwaysRead = 1 << 30
 // write that a crash has interrupted. The server may cut that off, because the
 // write was never acknowledged.
 func Check(ctx context.Context, dataDir string, logger *slog.Logger) error {
-	f, err := find(dataDir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	f, err := scanBeforeStart(ctx, dataDir)
+	if f == nil {
+		return err
 	}
-	if err == nil && f.isLargeAndClosed(maxAlwaysRead) {
-		return nil
+	return f.check(dataDir, logger)
+}
+
+// scanBeforeStart returns nil if there are no files, or if they need no check.
+func scanBeforeStart(ctx context.Context, dataDir string) (*Files, error) {
+	f, err := find(dataDir)
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && f.isLargeAndClosed(maxAlwaysRead)) {
+		return nil, nil
 	}
 	if err == nil {
 		err = f.scan(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("check the journal's files: %w", err)
+		return nil, fmt.Errorf("check the journal's files: %w", err)
 	}
+	return f, nil
+}
 
+func (f *Files) check(dataDir string, logger *slog.Logger) error {
 	lost := f.lostRecords()
 	var copies []string
 	for _, b := range f.blocks {
@@ -98,7 +108,9 @@ func (f *Files) isLargeAndClosed(limit int64) bool {
 		total += size
 		lastSum = sum
 	}
-	return total > limit && len(lastSum) > 0 && bytes.Equal(lastSum, f.streamInfo.lastSum)
+	index := &f.streamInfo.index
+	looksWhole := index.first+index.messages > index.last && uint64(total) >= index.bytes //nolint:gosec // a size
+	return total > limit && len(lastSum) > 0 && bytes.Equal(lastSum, index.lastSum) && looksWhole
 }
 
 // sizeAndLastChecksum returns the size of the block's file, and the checksum of
@@ -126,10 +138,10 @@ func (f *Files) damageError(dataDir string, lost []Gap, copies []string) error {
 	switch {
 	case len(lost) > 0:
 		fmt.Fprintf(&text, "%d to %d are missing, the newest is %d; %s",
-			lost[0].First, lost[0].Last, f.last, natslog.Remedy)
+			lost[0].First, lost[0].Last, f.last, natsconn.HoleRemedy)
 		fmt.Fprintf(&text, "\n  %s", describe(lost))
 	case f.hasFaults():
-		fmt.Fprintf(&text, "a part of its files is damaged, and no record; %s", natslog.Remedy)
+		fmt.Fprintf(&text, "a part of its files is damaged, and no record; %s", natsconn.HoleRemedy)
 	default:
 		return nil
 	}

@@ -23,7 +23,13 @@ type streamInfo struct {
 	mayBeCut   bool   // see [natslog.HasRetention]
 	imported   uint64 // see [natslog.Log.Imported]
 	last       uint64 // newest sequence according to the index, or 0 if unknown
-	lastSum    []byte // checksum of that record, or nil if unknown
+	index      streamIndex
+}
+
+// streamIndex is the content of index.db. It is zero if that is unknown.
+type streamIndex struct {
+	messages, bytes, first, last uint64
+	lastSum                      []byte // checksum of the newest entry
 }
 
 // readStreamInfo reads the metadata in a stream's directory. A damaged or
@@ -43,52 +49,51 @@ func readStreamInfo(dir string) (info streamInfo) {
 	info.imported, _ = strconv.ParseUint(config.Metadata[natslog.ImportedMetadata], 10, 64)
 
 	if state, err := os.ReadFile(filepath.Join(dir, "msgs", "index.db")); err == nil {
-		info.last, info.lastSum = readState(state)
+		info.index = readState(state)
 	}
-	if info.replicated {
-		info.last = 0 // the index may be newer than the blocks
+	if !info.replicated { // the index of a replica may be newer than its blocks
+		info.last = info.index.last
 	}
 	return info
 }
 
-// readState parses index.db, and returns the newest sequence and the checksum
-// of its record. If the file is damaged, it returns 0 and nil.
+// readState parses index.db. If the file is damaged, the result is zero.
 //
 // The format is that of nats-server 2.15, filestore.go (writeFullState): magic,
 // version, number of messages, their bytes, first sequence, its time, last
 // sequence, and more fields. At the end are the checksum of the newest entry,
 // and a checksum of the file.
-func readState(state []byte) (last uint64, lastSum []byte) {
+func readState(state []byte) (index streamIndex) {
 	const (
-		magic             = 11
-		maxVersion        = 4
-		headerSize        = 2 // magic and version
-		lastSequenceField = 5 // position among the varints after the header
+		magic      = 11
+		maxVersion = 4
+		headerSize = 2 // magic and version
 	)
 
 	end := len(state) - highwayhash.Size64
 	if end < headerSize+highwayhash.Size64 || state[0] != magic || state[1] > maxVersion {
-		return 0, nil
+		return streamIndex{}
 	}
 
 	key := sha256.Sum256([]byte(natslog.Name))
 	hash, err := highwayhash.NewDigest64(key[:])
 	if err != nil {
-		return 0, nil
+		return streamIndex{}
 	}
 	_, _ = hash.Write(state[:end])
 	if !bytes.Equal(hash.Sum(nil), state[end:]) {
-		return 0, nil
+		return streamIndex{}
 	}
 
 	// The time is a signed varint, but Uvarint skips it just as well.
 	rest := state[headerSize:end]
-	for range lastSequenceField {
+	for _, field := range []*uint64{&index.messages, &index.bytes, &index.first, new(uint64), &index.last} {
 		value, n := binary.Uvarint(rest)
 		if n <= 0 {
-			return 0, nil
+			return streamIndex{}
 		}
-		last, rest = value, rest[n:]
+		*field, rest = value, rest[n:]
 	}
-	return last, state[end-highwayhash.Size64 : end]
+	index.lastSum = state[end-highwayhash.Size64 : end]
+	return index
 }

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/nats-io/nats-server/v2/server"
+
 	"github.com/leadership-journal/journald/internal/lib/disk"
 )
 
@@ -92,4 +94,27 @@ func writeStorageLimit(dir string, n int64) error {
 		return fmt.Errorf("keep MaxStore: %w", err)
 	}
 	return nil
+}
+
+// storeTag begins the tag with which a member states its limit.
+const storeTag = "journald-store:"
+
+// shareStorageLimit states a member's limit to the others. NATS refuses a copy whose maximum
+// size exceeds it, however empty that is. So NATS enforces only a configured limit, and
+// a member with a smaller disk can still join.
+func (s *Server) shareStorageLimit(opts *server.Options) {
+	opts.Tags = append(opts.Tags, storeTag+strconv.FormatInt(s.maxStoreBytes, 10))
+	if s.opts.MaxStore == 0 {
+		opts.JetStreamMaxStore = 1 << 50
+	}
+}
+
+// StoreOf returns the limit that the tags of a member state, or 0.
+func StoreOf(tags []string) (store int64) {
+	for _, tag := range tags {
+		if _, err := fmt.Sscanf(tag, storeTag+"%d", &store); err == nil {
+			return store
+		}
+	}
+	return 0
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	_ "unsafe" // for go:linkname
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -109,7 +110,7 @@ func removeAllRoutesExcept(s *server.Server, remoteID string)
 func (s *Server) CopiesError() error {
 	for _, e := range s.server.Healthz(&server.HealthzOptions{Details: true}).Errors {
 		if e.Type != server.HealthzErrorConsumer {
-			return errors.New(e.Error)
+			return errors.New(s.withRemedy(e.Error))
 		}
 	}
 	for _, g := range s.Groups(JournalAccount) {
@@ -118,6 +119,31 @@ func (s *Server) CopiesError() error {
 		}
 	}
 	return nil
+}
+
+// withRemedy adds advice to those errors of nats-server that waiting does not cure.
+func (s *Server) withRemedy(text string) string {
+	switch {
+	case strings.Contains(text, "snapshot corrupt"):
+		return text + "; a Raft file of member " + s.opts.Name + " is damaged. If the other members are ready, stop this one, " +
+			"move its data directory aside and start it with an empty one. If not, keep it: `journald export --data` reads its records"
+	case strings.Contains(text, "insufficient storage"):
+		return text + "; raise nats.maxStore of " + s.opts.Name + " to that of the other members, or leave it out"
+	}
+	return text
+}
+
+// MissingIn returns the number of messages that this server knows to be missing between
+// the first and the last one of its copy of a stream.
+func (s *Server) MissingIn(stream string) int {
+	if account, err := s.server.JszAccount(&server.JSzOptions{Account: JournalAccount, Streams: true}); err == nil {
+		for _, detail := range account.Streams {
+			if detail.Name == stream && detail.State.Msgs > 0 {
+				return detail.State.NumDeleted
+			}
+		}
+	}
+	return 0
 }
 
 // IsRemoved reports whether the server has shut its JetStream down, as it does

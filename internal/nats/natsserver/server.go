@@ -217,16 +217,16 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 
 	srv.Start()
-	return awaitReady(ctx, srv, fatal)
+	return s.awaitReady(ctx, srv, fatal)
 }
 
 // awaitReady waits until the server accepts connections and JetStream is up.
 // nats-server reports a failed start only as a fatal log message.
-func awaitReady(ctx context.Context, srv *server.Server, fatal <-chan string) error {
+func (s *Server) awaitReady(ctx context.Context, srv *server.Server, fatal <-chan string) error {
 	for {
 		select {
 		case text := <-fatal:
-			return fmt.Errorf("start the embedded server: %s", text)
+			return fmt.Errorf("start the embedded server: %s", s.withRemedy(text))
 		case <-ctx.Done():
 			return fmt.Errorf("start the embedded server: %w", ctx.Err())
 		default:
@@ -283,6 +283,7 @@ func (s *Server) serverOptions(tags []string) *server.Options {
 	}
 
 	if c := s.opts.Cluster; c != nil {
+		s.shareStorageLimit(opts)
 		opts.Cluster.Name = c.Name
 		opts.Cluster.TLSConfig = c.TLS
 		opts.Cluster.TLSTimeout = handshakeTimeout.Seconds()

@@ -16,3 +16,6 @@ func MaxJournal(store int64) int64 { return store / (SnapshotShare + 1) * Snapsh
 func MinStore(journal int64) int64 {
 	return (journal + SnapshotShare - 1) / SnapshotShare * (SnapshotShare + 1)
 }
+
+// DefaultJournal returns the size of a journal without nats.maxBytes: 70 % of the store.
+func DefaultJournal(store int64) int64 { return store / 10 * 7 }

@@ -100,6 +100,8 @@ func (s *Sampler) Report() Report {
 			"was deleted, so what it has stored is lost when it stops; try `journald export` before that"})
 	}
 	s.reportClock(&r, progress.ClockStep)
+	s.reportRebuild(&r)
+	s.reportRoom(&r, progress.Store)
 	s.reportReceivers(&r)
 	s.reportArchive(&r)
 	return r

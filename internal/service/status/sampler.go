@@ -86,7 +86,8 @@ type Progress struct {
 	Epoch   uint64 `json:"epoch"` // sequence of the newest takeover in its view
 	Acting  string `json:"-"`     // instance of that takeover
 
-	ClockStep view.ClockStep `json:"-"` // the last one, or zero
+	Store     int64          `json:"store,omitzero"` // nats.maxStore of an embedded server
+	ClockStep view.ClockStep `json:"-"`              // the last one, or zero
 
 	// Retention is set if the instance can read a journal that is cut.
 	Retention bool `json:"retention,omitzero"`
@@ -109,6 +110,8 @@ type Sampler struct {
 	archive   *api.Archive
 	notifying outcome // fails while the state of a receiver is not known
 	clock     wallClock
+	rebuilder string
+	rebuild   outcome // fails while there is a rebuilder
 	renewal   outcome
 	activity  outcome // fails while no instance is known to be active
 	holder    string  // of the active instance's lease; empty if it is free

@@ -30,15 +30,19 @@ type streamSample struct {
 	outcome             // whether a leader with a majority has answered
 	copies   []api.Copy // nil unless it has
 	isAbsent bool       // by the last answer, it does not exist or may not be read
+
+	bytes, maxBytes int64
 }
 
 func (s *Sampler) sampleStream(ctx context.Context, name string) {
 	var copies []api.Copy
 	var err error
+	info := &jetstream.StreamInfo{}
 	if js := s.opts.JetStream; js.Conn().IsConnected() && !s.isDenied(infoSubject(name)) {
 		var stream jetstream.Stream
 		if stream, err = js.Stream(ctx, name); err == nil {
-			copies = copiesOf(stream.CachedInfo().Cluster, js.Conn().ConnectedServerName(), s.voters())
+			info = stream.CachedInfo()
+			copies = copiesOf(info.Cluster, js.Conn().ConnectedServerName(), s.voters())
 		}
 	}
 	// Some buckets are made on first use. The journal must exist.
@@ -48,7 +52,7 @@ func (s *Sampler) sampleStream(ctx context.Context, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sample := s.streams[name]
-	sample.copies = copies
+	sample.copies, sample.bytes, sample.maxBytes = copies, int64(info.State.Bytes), info.Config.MaxBytes //nolint:gosec // a size
 	sample.isAbsent = isAbsent || (sample.isAbsent && copies == nil)
 	sample.set(copies != nil || sample.isAbsent)
 }

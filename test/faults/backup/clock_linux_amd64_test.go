@@ -41,7 +41,7 @@ func TestClockIsWrongForAMoment(t *testing.T) {
 			s.run("publish", "revoke", "g/c", "candidate=a", fmt.Sprint("session=s", s.published.Load()), "reason=crashed")
 			s.awaitOutput("NoLeader", "check")
 			s.fails("Paused", "check")
-			events := s.run("events", "--from", from)
+			events := s.run("get", "events", "--from", from)
 			require.Contains(t, events, "revoke")
 			require.NotContains(t, events, "confirm ")
 			for at, leader := range leaders {

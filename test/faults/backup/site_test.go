@@ -4,6 +4,7 @@ package backup_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,7 @@ type site struct {
 
 type member struct {
 	name, http, nats, route string
+	store                   string // nats.maxStore, if it is not the usual one
 	cmd                     *exec.Cmd
 	ended                   chan struct{}
 }
@@ -94,7 +96,7 @@ func (s *site) log(m *member) string {
 }
 
 func (s *site) config(m *member) string {
-	nats := fmt.Sprintf("listen: %q, maxStore: 256MiB", m.nats)
+	nats := fmt.Sprintf("listen: %q, maxStore: %s", m.nats, cmp.Or(m.store, "256MiB"))
 	if s.external != "" {
 		nats = fmt.Sprintf("embedded: false, url: %q, maxBytes: 16MiB", s.external)
 	} else if len(s.members) > 1 {

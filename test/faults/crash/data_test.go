@@ -146,7 +146,7 @@ func TestFullDisk(t *testing.T) {
 	text, err := newClient().Do(t.Context(), http.MethodGet, p.URL()+"/readyz?verbose", nil)
 	require.NoError(t, err)
 	require.Contains(t, string(text),
-		"[!] appends: nothing can be stored: the journal's disk is full")
+		"[-] appends: nothing can be stored: the journal's disk is full")
 	var refused error
 	for n := 0; refused == nil; n++ { // the last blocks have some space left
 		_, refused = newClient().Publish(t.Context(), p.URL(), "",
