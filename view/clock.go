@@ -35,6 +35,20 @@ type ClockStep struct {
 
 	// Undone is the record with which the clock has leapt forward again, or 0.
 	Undone uint64 `json:"undone,omitzero"`
+	// Until is then the latest time at which the step may have happened, by the right clock.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// Corrected returns the true date, as far as it is known, of an event that was recorded before the
+// step took back a clock that was ahead, or between the step and its undoing.
+func (s *ClockStep) Corrected(at time.Time) time.Time {
+	switch {
+	case s.Undone == 0 && at.After(s.To):
+		return s.To
+	case s.Undone != 0 && !at.Before(s.To) && at.Before(s.From):
+		return at.Add(s.Until.Sub(s.To))
+	}
+	return at
 }
 
 // leap is a time without records: journald was idle or down, or the clock was set forward.
@@ -78,7 +92,7 @@ func (v *View) SequencesAround(at time.Time) (floor, ceiling uint64) {
 		switch {
 		case s.Undone == 0 && !at.Before(s.To):
 			return s.Sequence, ceiling
-		case s.Undone != 0 && !at.Before(s.From):
+		case s.Undone != 0 && !at.Before(s.Until):
 			return s.Undone, ceiling
 		}
 		ceiling = s.Sequence
@@ -102,7 +116,7 @@ func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
 	if n := len(h.Steps); n > 0 && !to.Before(h.Steps[n-1].From) && from.Before(h.Steps[n-1].From) {
 		last := &h.Steps[n-1]
 		if l.Undoes = last.AheadSince == 0 && l.length() >= last.From.Sub(last.To); l.Undoes {
-			last.Undone = r.Sequence
+			last.Undone, last.Until = r.Sequence, last.To.Add(l.length())
 			v.restoreDates(last)
 			step = new(*last)
 		}

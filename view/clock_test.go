@@ -44,6 +44,7 @@ func (v *clockedView) resumesAt(offset time.Duration) bool {
 	return len(proposals) > 0 && proposals[0].Data[0].Kind() == "resume"
 }
 
+// See rule ClockStep.
 func TestClockThatWasAhead(t *testing.T) {
 	v := newClockedView(t, view.Rules)
 	v.grant(time.Second, "before")
@@ -68,8 +69,9 @@ func TestClockThatWasBehind(t *testing.T) {
 	require.Equal(t, -year, v.since("before"), "its timeouts must elapse")
 	require.EqualValues(t, 4, v.grant(time.Minute, "after").ClockStep.Undone)
 	require.Equal(t, time.Second, v.since("before"))
+	require.Equal(t, time.Minute, v.since("during"))
 
-	for offset, want := range map[time.Duration][2]uint64{0: {0, 3}, time.Hour: {4, 0}} {
+	for offset, want := range map[time.Duration][2]uint64{30 * time.Second: {0, 3}, time.Hour: {4, 0}} {
 		floor, ceiling := v.SequencesAround(epoch.Add(offset))
 		require.Equal(t, want, [2]uint64{floor, ceiling})
 	}
@@ -87,11 +89,11 @@ func TestTimeStandsStillForSkewAndUnderReleasedRules(t *testing.T) {
 func TestUndoneStepRestoresAnyState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t)
-		g.batches = true // which keeps the newest rules
-		g.takeover()
 		for range g.length(40) {
 			g.step()
 		}
+		g.fixed = true
+		g.takeover()
 		v, now := g.view, g.view.Time()
 		starts := func() map[*view.Component][2]time.Time {
 			all := map[*view.Component][2]time.Time{}

@@ -20,7 +20,7 @@ func (v *View) moveDatesBack(step *ClockStep) {
 		v.freezeReleasedFold(g, step)
 		g.moveDeadlinesBack(step)
 		v.redate(g, func(path []byte, _ *Component, at time.Time) time.Time {
-			if !at.After(step.To) {
+			if at.Before(step.To) {
 				return at
 			}
 			if step.AheadSince == 0 {
@@ -32,15 +32,23 @@ func (v *View) moveDatesBack(step *ClockStep) {
 	v.clock.Moved = moved
 }
 
-// restoreDates takes moveDatesBack back, except where a term has begun or ended since.
+// restoreDates takes moveDatesBack back, and corrects the dates since.
 func (v *View) restoreDates(step *ClockStep) {
 	for _, g := range v.groups {
+		if g.PausedBy >= step.Sequence {
+			g.PausedTill = step.Corrected(g.PausedTill)
+		}
+		for _, k := range g.Candidates {
+			if k.ExcludedBy >= step.Sequence {
+				k.ExcludedUntil = step.Corrected(k.ExcludedUntil)
+			}
+		}
 		v.redate(g, func(path []byte, c *Component, at time.Time) time.Time {
-			hasChanged := c != nil && (c.Epoch >= step.Sequence || (len(c.Sessions) > 0 && c.Sessions[len(c.Sessions)-1].Ended >= step.Sequence))
-			if original, ok := v.clock.Moved[string(path)]; ok && at.Equal(step.To) && !hasChanged {
+			isOfNewTerm := c != nil && c.Epoch == step.Sequence
+			if original, ok := v.clock.Moved[string(path)]; ok && at.Equal(step.To) && !isOfNewTerm {
 				return original
 			}
-			return at
+			return step.Corrected(at)
 		})
 	}
 }

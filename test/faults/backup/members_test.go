@@ -27,8 +27,8 @@ func TestMemberRepairsItsCopy(t *testing.T) {
 	}{
 		{"shortened", syscall.SIGTERM, func(b []byte) []byte { return b[:len(b)/2] }},
 		{"zeroed", syscall.SIGKILL, func(b []byte) []byte { clear(b[8192:12288]); return b }},
-		{"emptied", syscall.SIGKILL, func([]byte) []byte { return nil }},
 		{"flipped", syscall.SIGTERM, func(b []byte) []byte { b[len(b)/2] ^= 3; return b }},
+		{"emptied", syscall.SIGKILL, func([]byte) []byte { return nil }},
 	} {
 		last := s.publish(100)
 		s.stop(c.stop, m)
