@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -22,7 +23,10 @@ type Archive struct {
 	CA          string `json:"ca"`          // PEM file that verifies the store
 	Credentials string `json:"credentials"` // file in the format of ~/.aws/credentials
 
-	// CloudIdentity asks the cloud's metadata or token service for credentials.
+	// KMSKey is the id of a key for SSE-KMS, if the bucket's policy demands one with each upload.
+	KMSKey string `json:"kmsKey"`
+
+	// CloudIdentity asks AWS's metadata or token service for credentials.
 	CloudIdentity bool `json:"cloudIdentity"`
 }
 
@@ -57,12 +61,15 @@ func (c *checker) archive() {
 		c.require("archive.cloudIdentity", !a.CloudIdentity || a.Credentials == "", "is set, and so is archive.credentials: set only one")
 		return
 	}
-	c.require("archive.location", !strings.Contains(a.Location, "://"), "is neither a directory nor s3://BUCKET/PREFIX")
+	c.require("archive.location", !mistypedURL.MatchString(a.Location), "is neither a directory nor s3://BUCKET/PREFIX")
 	c.require("archive.location", *a == Archive{Location: a.Location, Interval: a.Interval},
 		"is not s3://BUCKET/PREFIX, and other keys of archive are for such a store")
 	c.require("archive.location", !a.IsOn() || c.e.Data == "" || !isWithin(a.Location, c.e.Data),
 		"is in the data directory, and would be lost with it")
 }
+
+// mistypedURL matches s3:/b, S3://b, s3//b and gs://b, but no drive of Windows.
+var mistypedURL = regexp.MustCompile(`(?i)://|^\s*(s3[:;]|s3//|[a-z][a-z0-9.-]+:/)`)
 
 func isWithin(path, dir string) bool {
 	path, pathErr := filepath.Abs(path)

@@ -106,6 +106,10 @@ type Options struct {
 	// beside localhost and addresses.
 	Hosts []string
 
+	// ReadOnly returns the reason for which events and heartbeats are refused, or nil.
+	// It is optional.
+	ReadOnly func() error
+
 	// AppendObstacle returns a known reason why no event can be stored now, or
 	// nil. Optional.
 	AppendObstacle func() error
@@ -205,7 +209,8 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
 	s.service = service.New(s.streamsCtx, service.Options{
 		Log: opts.Log, SparingLog: opts.SparingLog, Reader: opts.Reader, Projector: opts.Projector, Alive: opts.Alive, Archive: opts.Archive,
-		Meter: opts.Metrics, Logger: opts.Logger,
+		ReadOnly: opts.ReadOnly,
+		Meter:    opts.Metrics, Logger: opts.Logger,
 		Size: opts.Size, ConfirmedEnd: opts.ConfirmedEnd, Access: opts.Access, HasApprovals: opts.HasApprovals,
 	})
 	s.targetTallies = opts.Metrics.Observe(s.service, opts.Status)

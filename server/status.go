@@ -31,6 +31,7 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 	part := service.PartOf(r.Context())
 	answer := api.Status{
 		Instance:  progress.Instance,
+		Journal:   report.Journal,
 		Members:   report.Members,
 		Active:    report.Active,
 		Renewable: report.Renewable,

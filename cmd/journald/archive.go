@@ -8,13 +8,13 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/backup/segment"
-	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 )
 
 // openArchive returns the content of an archive as an exported file.
 func (p *process) openArchive(ctx context.Context, location string) (io.ReadCloser, error) {
-	file, err := segment.OpenExport(ctx, location, blob.S3Options{Environment: p.env})
+	file, err := segment.OpenExport(ctx, location, node.S3Options(&p.archiveSettings, p.env))
 	if err != nil {
 		return nil, openArchiveError(err)
 	}
@@ -42,6 +42,9 @@ func archiveText(a *api.Archive) string {
 	}
 	if a.Cut > 0 {
 		text += fmt.Sprintf("; the only copy up to record %d", a.Cut)
+	}
+	if a.Location != "" {
+		text += "; in " + printable(a.Location)
 	}
 	if a.Fault != "" {
 		text += "\n          " + printable(a.Fault)

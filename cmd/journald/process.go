@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
@@ -21,6 +22,8 @@ import (
 // program. Commands use it in place of package os, so that tests can run whole
 // command lines, including servers, side by side in one process.
 type process struct {
+	archiveSettings config.Archive // the way to S3, if the command has a configuration
+
 	in       io.Reader
 	out, err io.Writer
 	environ  []string
@@ -177,7 +180,7 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
 		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote), newWait(remote))
 	addCommands("audit", newReport(remote), newReplay(remote), newVerify(remote), newWhatif(remote),
-		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport(), p.newRestore(), p.newAcceptLoss())
+		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport(), p.newRestore(), p.newPromote(), p.newAcceptLoss())
 	addCommands("operate", newTransfer(remote), newDrain(remote), newExclude(remote), newInclude(remote),
 		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
 	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),

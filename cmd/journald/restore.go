@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,13 +12,15 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 )
 
 func (p *process) newRestore() *cobra.Command {
 	var file string
-	var lease time.Duration
+	var r backup.Restore
+	var isDrill, isPassive bool
 	c := &cobra.Command{
 		Use:   "restore [BACKUP]",
 		Short: "Continue a lost journal from its archive or an export",
@@ -29,8 +32,13 @@ func (p *process) newRestore() *cobra.Command {
 			"and records the lost time as not known. Candidates may keep running.\n\n" +
 			"Stop every instance of the lost journal first, and use empty data directories. In a\n" +
 			"cluster, restore on one member while the others run `journald serve`. After an\n" +
-			"interruption, run the command again.",
-		Example: "  journald restore --config journald.yaml\n" +
+			"interruption, run the command again.\n\n" +
+			"The command refuses an archive whose journal is alive. Restored into another archive\n" +
+			"beside its living original, the journal is a passive copy until `journald promote`.\n\n" +
+			"--drill verifies the backup, restores it into a scratch directory, and says how much a\n" +
+			"restore would lose. It only reads the archive, so it is safe with production's file.",
+		Example: "  journald restore --drill --config journald.yaml\n" +
+			"  journald restore --config journald.yaml\n" +
 			"  journald restore journal.jsonl.gz --config journald.yaml",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -38,39 +46,59 @@ func (p *process) newRestore() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.restore(c.Context(), effective, args, lease)
+			name := cmp.Or(args...)
+			if p.archiveSettings = effective.Archive; isDrill {
+				return p.drill(c.Context(), effective, name)
+			}
+			if isPassive {
+				r.CopyOf = backup.Absolute(cmp.Or(name, effective.Archive.Location))
+			}
+			return p.restore(c.Context(), effective, name, &r)
 		},
 	}
 	addConfigFlags(c, &file)
-	c.Flags().DurationVar(&lease, "lease", 0, "wait this long, if a lease was raised after the backup")
+	c.Flags().BoolVar(&isDrill, "drill", false, "rehearse the restore, and change nothing")
+	c.Flags().BoolVar(&isPassive, "passive", false, "make a passive copy, even if no living original is found")
+	c.Flags().DurationVar(&r.Lease, "lease", 0, "wait this long, if a lease was raised after the backup")
 	return c
 }
 
-func (p *process) restore(ctx context.Context, effective *config.Effective, backups []string, lease time.Duration) error {
+func (p *process) restore(ctx context.Context, effective *config.Effective, name string, r *backup.Restore) error {
 	if !effective.Retention.IsOn() {
 		return usageError(errors.New("nothing was changed: a restore skips the epochs that may have been used, " +
 			"and the records before them stay in the archive for good; " +
 			"set archive.location and retention.keep (such as 720h) for all instances, as docs/backup.md describes"))
 	}
-	r := backup.Restore{Lease: lease, Announce: func(last uint64, at time.Time, wait time.Duration) {
+	r.Announce = func(last uint64, at time.Time, wait time.Duration) {
 		fmt.Fprintf(p.err, "The backup ends with record %d of %s. Later records are lost.\n"+
 			"Waiting %s for the leases of the lost journal. If that still runs, interrupt this command.\n",
 			last, at.Format(time.RFC3339), wait)
-	}}
-	for _, name := range backups {
+	}
+	if name != "" {
 		r.Source = p.readerOf(name)
+	}
+	if segment.IsLocation(name) {
+		r.SourceLocation = backup.Absolute(name)
 	}
 
 	logger := p.newLogger(effective.Log, new(slog.LevelVar))
 	sequence, err := node.Restore(ctx, node.Config{Settings: effective, Logger: logger, Environment: p.env}, r)
+	if err != nil {
+		return restoreError(err)
+	}
+	fmt.Fprintf(p.err, "Restored: the journal continues at sequence %d. Start `journald serve`.\n", sequence)
+	if r.CopyOf != "" {
+		fmt.Fprintf(p.err, "It is a passive copy of the journal of %s. It answers questions, and acts only after `journald promote`.\n",
+			printable(r.CopyOf))
+	}
+	return nil
+}
+
+func restoreError(err error) error {
 	if errors.Is(err, journal.ErrArchive) {
 		return unreachableError(err)
 	}
-	if err != nil {
-		return importError(err)
-	}
-	fmt.Fprintf(p.err, "Restored: the journal continues at sequence %d. Start `journald serve`.\n", sequence)
-	return nil
+	return importError(err)
 }
 
 // recordsUpTo counts the records of a journal, unless a restore has skipped sequences.

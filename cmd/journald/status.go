@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 )
 
 const notKnown = "not known"
@@ -74,6 +75,9 @@ func printStatus(p *printer, s *api.Status) error {
 	}
 
 	renewable := map[string]string{api.True: "can be renewed", api.False: "can't be renewed"}
+	if id := identity.Parse(s.Journal.Identity); id != "" {
+		text.WriteString("Identity: " + id.Describe() + "\n")
+	}
 	fmt.Fprintf(&text, "Journal:  %s\n%sLeases:   %s\nSeen by:  %s\n",
 		sizeText(s.Size), archiveText(s.Archive), firstNonEmpty(renewable[s.Renewable], notKnown), printable(s.Instance))
 	if len(s.Concerns) > 0 {

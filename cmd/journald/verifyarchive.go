@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/verify"
@@ -16,7 +17,7 @@ import (
 
 // archivedClaims opens the archive, and checks each snapshot that a restore may use.
 func (v *verifyCommand) archivedClaims(ctx context.Context) (claims []verify.Claim, err error) {
-	if v.archive, err = segment.Open(ctx, v.source.file, blob.S3Options{Environment: v.env}); err != nil {
+	if v.archive, err = segment.Open(ctx, v.source.file, node.S3Options(&v.archiveSettings, v.env)); err != nil {
 		return nil, openArchiveError(err)
 	}
 	if err := v.archive.RefreshSnapshots(ctx); err != nil {

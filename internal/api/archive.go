@@ -11,6 +11,8 @@ var ErrLost = errors.New("that history is not known: the archive has lost its re
 
 // Archive is the state of the continuous backup.
 type Archive struct {
+	Location string `json:"location,omitzero"`
+
 	// Sequence is its newest record. It is missing until the archive was listed.
 	Sequence *uint64 `json:"sequence,omitzero"`
 

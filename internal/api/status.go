@@ -17,7 +17,8 @@ var ErrCredentialFiles = errors.New("the configuration is reloaded, but files wi
 // Status is the state of journald itself, as one instance sees it.
 type Status struct {
 	Instance string   `json:"instance"` // the instance that answers
-	Members  []Member `json:"members"`  // ordered by name
+	Journal  Journal  `json:"journal,omitzero"`
+	Members  []Member `json:"members"` // ordered by name
 
 	// Active is true if an instance is active, false if none is, or unknown.
 	Active string `json:"active"`
@@ -36,6 +37,13 @@ type Status struct {
 
 	// Archive is missing without one. Only a reader of all groups sees it.
 	Archive *Archive `json:"archive,omitzero"`
+}
+
+// Journal tells a journal from others, and from its state before a restore.
+type Journal struct {
+	ID         string `json:"id"`
+	Generation int    `json:"generation"` // 1 until the first restore
+	Identity   string `json:"identity"`   // both, and a suffix that differs for two restores of one backup
 }
 
 // The answers to a question that may have no known answer.

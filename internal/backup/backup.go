@@ -1,14 +1,13 @@
 // Package backup copies the journal to an archive as it grows, removes old records
 // from the live journal, and restores a lost one.
 //
-// No election waits for the archive. While it is away nothing is cut, and only
+// No election waits for the archive. While it is unavailable nothing is cut, and only
 // questions about records before the cut fail.
 package backup
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sort"
@@ -32,6 +31,7 @@ import (
 // Options configure a [Backup]. All are required, except Keep.
 type Options struct {
 	Archive   *segment.Archive
+	Owner     *Owner
 	Log       *natslog.Log
 	Snapshots *archive.Store
 	Seals     *ledger.Store
@@ -65,11 +65,13 @@ type Backup struct {
 	warnedAt time.Time       // of the last warning of a writer
 
 	isListed   atomic.Bool
+	isShared   atomic.Bool                  // this instance has read a renewal of the mark by the active one
 	isUploaded atomic.Bool                  // the last upload has worked, whatever is wrong with older objects
 	isInDoubt  atomic.Bool                  // a restore may have lost something that it needs
 	faults     [tasks]atomic.Pointer[error] // of the last attempt
 
-	scrubbed int // the hour of the last check; only scrub uses it
+	scrubbed int       // the hour of the last check; only scrub uses it
+	renewed  time.Time // of the last mark; only follow uses it
 
 	// Only retain uses these.
 	rebuildAfter time.Time
@@ -82,6 +84,7 @@ const (
 	uploading = iota
 	retaining
 	scrubbing
+	renewing
 	tasks
 )
 
@@ -99,6 +102,7 @@ func (b *Backup) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { b.repeat(ctx, uploading, b.upload) })
 	group.Go(func() { b.repeat(ctx, retaining, b.retain) })
+	group.Go(func() { b.repeat(ctx, renewing, b.renew) })
 
 	b.repeat(ctx, scrubbing, b.scrub)
 	group.Wait()
@@ -107,17 +111,35 @@ func (b *Backup) Run(ctx context.Context) error {
 
 func (b *Backup) repeat(ctx context.Context, task int, step func(context.Context) error) {
 	var loggedAt time.Time
-	for ok := true; ok; ok = sleep.For(ctx, b.opts.Interval) {
+	var wasActive bool
+	for ok := true; ok; ok = b.pause(ctx, wasActive) {
+		wasActive = b.opts.Active()
 		err := step(ctx)
 		switch {
 		case ctx.Err() != nil:
 		case err == nil:
 			b.faults[task].Store(nil)
 		case b.faults[task].Swap(&err) == nil || time.Since(loggedAt) > time.Minute:
-			b.opts.Logger.WarnContext(ctx, "looking after the archive failed, retrying", "error", err)
+			b.opts.Logger.WarnContext(ctx, "the archive has a fault, retrying", "error", err)
 			loggedAt = time.Now()
 		}
 	}
+}
+
+// pause waits for an interval, or until this instance has become the active one. So
+// a failover leaves no gap in the owner's signs of life.
+func (b *Backup) pause(ctx context.Context, wasActive bool) bool {
+	for left := b.opts.Interval; left > 0 && (wasActive || !b.opts.Active()); left -= pollInterval {
+		sleep.For(ctx, min(left, pollInterval))
+	}
+	return ctx.Err() == nil
+}
+
+func (b *Backup) renew(ctx context.Context) error {
+	if !b.opts.Active() {
+		return nil
+	}
+	return b.opts.Owner.renew(ctx, b.opts.Interval)
 }
 
 // Finish archives the last records of an instance that stops.
@@ -126,19 +148,40 @@ func (b *Backup) Finish(ctx context.Context) {
 	defer cancel()
 	if err := b.catchUp(ctx); err != nil {
 		b.opts.Logger.WarnContext(ctx, "the newest records are not archived", "error", err)
+	} else if b.opts.Log.Replicas() == 1 { // in a cluster another instance goes on
+		if err := b.opts.Owner.renew(ctx, 0); err != nil {
+			b.opts.Logger.WarnContext(ctx, "the archive does not show that this journal has stopped", "error", err)
+		}
 	}
 }
 
+// follow is the part of a standby. A mark that changes shows that it reads the same
+// archive as the active instance, and not a directory of the same name.
+func (b *Backup) follow(ctx context.Context) error {
+	if err := b.list(ctx); err != nil {
+		return err
+	}
+	m, err := b.opts.Owner.verify(ctx)
+	if err != nil {
+		return err
+	}
+	if !b.renewed.IsZero() && !m.Renewed.Equal(b.renewed) && m.Instance != b.opts.Owner.Instance {
+		b.isShared.Store(true)
+	}
+	b.renewed = m.Renewed
+	return nil
+}
+
 func (b *Backup) upload(ctx context.Context) error {
-	step := b.list
-	if b.opts.Active() {
+	step, isActive := b.follow, b.opts.Active()
+	if isActive {
 		step = b.catchUp
 	}
 	err := step(ctx)
 	if err == nil {
 		err = b.opts.Archive.RefreshSnapshots(ctx)
 	}
-	if b.isUploaded.Store(err == nil); err != nil {
+	if b.isUploaded.Store(err == nil && isActive); err != nil {
 		return err
 	}
 	return b.checkListing()
@@ -165,16 +208,14 @@ func (b *Backup) catchUp(ctx context.Context) error {
 	if err := b.list(ctx); err != nil {
 		return err
 	}
-	archived := b.opts.Archive.Last()
-	last, err := b.opts.Log.Last(ctx)
-	if err != nil {
+	if err := checkMounted(b.opts.Archive, cut); err != nil {
 		return err
 	}
-	if archived > last {
-		return fmt.Errorf("the archive ends with record %d, and the journal with %d: another journal writes to it", archived, last)
+	if err := b.opts.Owner.claim(ctx); err != nil {
+		return err
 	}
-
-	if err := b.checkMounted(cut); err != nil {
+	last, err := b.opts.Log.Last(ctx)
+	if err != nil {
 		return err
 	}
 
@@ -222,14 +263,14 @@ func (b *Backup) read(ctx context.Context, from, to uint64, fn func([]journal.Re
 	return err
 }
 
-// IsPrepared reports whether this instance has retention, and reads the archive.
+// IsPrepared reports whether this instance has retention, and reads what the active one writes.
 func (b *Backup) IsPrepared() bool {
-	return b.opts.Keep > 0 && b.opts.Archive.Last() > 0 && b.faults[uploading].Load() == nil
+	return b.opts.Keep > 0 && (b.isShared.Load() || b.opts.Active()) && b.faults[uploading].Load() == nil
 }
 
 // State describes the archive by its last listing. It does not wait for the store.
 func (b *Backup) State(ctx context.Context) *api.Archive {
-	state := &api.Archive{}
+	state := &api.Archive{Location: strings.ToValidUTF8(b.opts.Owner.Location, "?")}
 	var faults []string
 	for i := range b.faults {
 		if err := b.faults[i].Load(); err != nil {
@@ -237,7 +278,7 @@ func (b *Backup) State(ctx context.Context) *api.Archive {
 		}
 	}
 	state.Fault = strings.ToValidUTF8(strings.Join(slices.Compact(faults), ". Also: "), "?")
-	if state.Cut = b.opts.Log.LastCut(); !b.isListed.Load() {
+	if state.Cut = b.opts.Log.LastCut(); !b.isListed.Load() || isAnothers(load(&b.faults[uploading])) {
 		return state
 	}
 

@@ -25,8 +25,8 @@ const (
 
 // checkMounted refuses a location that ends before the live journal begins. Nothing
 // tells it from a share that is not mounted, except an operator.
-func (b *Backup) checkMounted(cut uint64) error {
-	if last := b.opts.Archive.Last(); max(last, b.opts.Archive.AcceptedLoss()) < cut {
+func checkMounted(a *segment.Archive, cut uint64) error {
+	if last := a.Last(); max(last, a.AcceptedLoss()) < cut {
 		return fmt.Errorf("the segments from record %d on are missing: check archive.location, and that its share is mounted; "+
 			"only if they are gone for good, run `journald accept-loss %d --start-over`", last+1, cut)
 	}
@@ -36,7 +36,7 @@ func (b *Backup) checkMounted(cut uint64) error {
 // checkListing reports what needs an operator, but stops no upload.
 func (b *Backup) checkListing() error {
 	a := b.opts.Archive
-	if err := cmp.Or(b.checkMounted(b.opts.Log.LastCut()), b.withRemedy(a.Missing(a.AcceptedLoss(), a.Last()))); err != nil {
+	if err := cmp.Or(checkMounted(a, b.opts.Log.LastCut()), b.withRemedy(a.Missing(a.AcceptedLoss(), a.Last()))); err != nil {
 		return err
 	}
 	if n := a.Tails(); n > manyTails {
@@ -59,7 +59,7 @@ func (b *Backup) withRemedy(err error) error {
 // or its loss is accepted.
 func (b *Backup) scrub(ctx context.Context) error {
 	hour := int(time.Now().Unix() / int64(scrubInterval.Seconds()))
-	if hour != b.scrubbed && b.opts.Active() {
+	if hour != b.scrubbed && b.opts.Active() && b.isUploaded.Load() {
 		err := unlessCold(b.opts.Archive.Scrub(ctx, hour))
 		if err != nil && !segment.IsDamage(err) {
 			return err
@@ -96,7 +96,7 @@ func (b *Backup) newWriter(ctx context.Context, last uint64) (*segment.Writer, e
 	}
 
 	// The failed reads have listed the archive again.
-	if err := b.checkMounted(cut); err != nil {
+	if err := checkMounted(a, cut); err != nil {
 		return nil, err
 	}
 	damage := err

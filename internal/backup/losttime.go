@@ -19,6 +19,10 @@ import (
 // so that every reader of history understands them.
 func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, now time.Time) ([]journal.Record, error) {
 	now = now.UTC()
+	lost := view.Period{Since: v.Time(), Until: now}
+	if lost.Since.After(now) { // one of the clocks is wrong
+		lost.Since = now
+	}
 	own := journal.RoleProjector.Source(r.Instance)
 	events := []journal.Event{
 		{Source: own, Group: "_", Data: &journal.Restore{After: v.Sequence(), RootHash: root.String()}},
@@ -27,7 +31,7 @@ func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, n
 	for _, group := range slices.Sorted(maps.Keys(v.Groups())) {
 		g := v.Group(group)
 		for _, name := range slices.Sorted(maps.Keys(g.Components)) {
-			for _, data := range lostTimeOf(g, g.Components[name], view.Period{Since: v.Time(), Until: now}) {
+			for _, data := range lostTimeOf(g, g.Components[name], lost) {
 				events = append(events, journal.Event{Source: "restore/" + r.Instance, Group: group, Component: name, Data: data})
 			}
 		}

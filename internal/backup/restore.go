@@ -1,11 +1,9 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
@@ -30,20 +29,31 @@ import (
 // stream after them in its last step. Nobody has seen a new sequence before that,
 // so after an interruption it simply runs again.
 type Restore struct {
-	Archive  *segment.Archive
-	Log      *natslog.Log // opened with [natslog.Options.Restoring]
-	Key      *seal.Key
-	Instance string
-	Logger   *slog.Logger
+	*Owner // with a log that was opened with [natslog.Options.Restoring]
 
 	// Source is copied into the archive first. It may be nil.
 	Source natslog.Records
+
+	// SourceLocation is that of the source, if it is an archive.
+	SourceLocation string
+
+	// CopyOf makes the journal a passive copy. Prepare sets it to the location of an
+	// original that is alive.
+	CopyOf string
+
+	// IsDrill leaves out the waits, since the journal will never be served.
+	IsDrill bool
+
+	// Mark is that of the archive before the restore. Prepare sets it.
+	Mark *segment.Mark
 
 	// Lease is the longest lease that a leader may have had, beside those in the backup.
 	Lease time.Duration
 
 	// Announce is called before the wait for the leases.
 	Announce func(last uint64, at time.Time, wait time.Duration)
+
+	key *seal.Key
 }
 
 // A restored journal continues at the number of ticks since a fixed time. That is
@@ -54,37 +64,101 @@ const (
 	ticksSince = 1767225600 // 2026-01-01T00:00:00Z
 )
 
-// jumpAt returns the sequence of a restore record, and the time at which the clock
-// has passed it.
-func jumpAt(now time.Time) (sequence uint64, at time.Time) {
-	origin := time.Unix(ticksSince, 0)
-	ticks := uint64(max(now.Sub(origin), 0) / tick)
-	ticks += journal.RestoreAlignment - ticks%journal.RestoreAlignment
-	return ticks + 1, origin.Add(time.Duration(ticks) * tick)
+// lostRecords is more than a journal stores between its last backup and its loss.
+const lostRecords = 1 << 32
+
+// jumpAt returns the sequence of a restore record after a backup that ends with a
+// sequence at a time, and the time at which the clock has passed it.
+//
+// If the backup is beyond the ticks, this clock or that of an earlier restore is
+// wrong. The ticks then count from the backup's end.
+func jumpAt(now time.Time, last uint64, lastAt time.Time) (sequence uint64, at time.Time) {
+	ticksAfter := func(origin time.Time) uint64 { return uint64(max(now.Sub(origin), 0) / tick) }
+	ticks := ticksAfter(time.Unix(ticksSince, 0))
+	if ticks <= last {
+		ticks = last + lostRecords + ticksAfter(lastAt)
+	}
+	rest := journal.RestoreAlignment - ticks%journal.RestoreAlignment
+	return ticks + rest + 1, now.Add(time.Duration(rest) * tick)
 }
 
 // maxSequence is the limit up to which the journal's files are checked, in the year 2115.
 const maxSequence = 1 << 48
 
-// Run restores the journal, and returns the sequence of the restore record.
-func (r *Restore) Run(ctx context.Context) (uint64, error) {
+// Prepare refuses an archive whose owner is alive, and returns the identity of the
+// restored journal. It needs no log, so a refused restore has touched nothing.
+func (r *Restore) Prepare(ctx context.Context) (_ identity.Journal, err error) {
+	if now := time.Now(); now.Before(time.Unix(ticksSince, 0).Add(journal.MinRestored*tick)) ||
+		now.After(time.Unix(ticksSince, 0).Add(maxSequence*tick)) {
+		return "", fmt.Errorf("the new epochs come from this machine's clock, which shows %s: set the clock", now.UTC().Format(time.RFC3339))
+	}
+	if !r.IsDrill {
+		if m := r.Open.FindLiving(ctx, r.Location, r.SourceLocation); m != nil && m.Location == r.Location {
+			return "", stillAlive(m)
+		} else if m != nil {
+			r.CopyOf = m.Location
+		}
+	}
+	if r.Mark, err = r.Archive.ReadMark(ctx); err != nil {
+		return "", fmt.Errorf("%w: %w", journal.ErrArchive, err)
+	}
+	m := r.Mark
+	if m.Journal == "" && r.SourceLocation != "" {
+		source, err := r.Open(r.SourceLocation)
+		if err == nil {
+			m, err = source.ReadMark(ctx)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%w: %w", journal.ErrArchive, err)
+		}
+	}
+	return m.Journal.Restored(), nil
+}
+
+func stillAlive(m *segment.Mark) error {
+	return fmt.Errorf("%w: %s, is alive and still writes to this archive. To rehearse a restore, add --drill. "+
+		"Only if that journal is to be replaced, stop all of its instances first", journal.ErrOccupied, Describe(m))
+}
+
+// Run restores the journal after Prepare, and returns the sequence of the restore record.
+func (r *Restore) Run(ctx context.Context) (_ uint64, err error) {
 	if err := r.checkEmpty(ctx); err != nil {
+		return 0, err
+	}
+	if r.key, err = r.Key(); err != nil {
 		return 0, err
 	}
 	w, v, err := r.readBackup(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if next, _ := jumpAt(time.Now()); time.Now().Before(v.Time()) || next <= max(v.Sequence(), journal.MinRestored) || next >= maxSequence {
-		return 0, fmt.Errorf("the new epochs come from this machine's clock, which shows %s, and the backup ends at %s: set the clock",
-			time.Now().UTC().Format(time.RFC3339), v.Time().Format(time.RFC3339))
-	}
 	if err := r.awaitLeases(ctx, v); err != nil {
 		return 0, err
 	}
+	if err := r.takeArchive(ctx); err != nil {
+		return 0, err
+	}
 	r.logStep(ctx, "waited")
+	return r.continueAfter(ctx, w, v)
+}
 
-	sequence, at := jumpAt(time.Now())
+// takeArchive makes the restored journal the owner, before its first record is there.
+func (r *Restore) takeArchive(ctx context.Context) error {
+	if r.CopyOf != "" {
+		if err := r.beCopy(ctx, r.CopyOf); err != nil {
+			return err
+		}
+	}
+	m := &segment.Mark{Claim: r.Mark.Next(r.identity()), Instance: r.Instance, Location: r.Location}
+	if err := r.Archive.TakeOver(ctx, m); err != nil {
+		return fmt.Errorf("%w: %w", journal.ErrArchive, err)
+	}
+	return r.noteMark(ctx)
+}
+
+// continueAfter archives the first records of the new generation, and opens the stream.
+func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.View) (uint64, error) {
+	sequence, at := jumpAt(time.Now(), v.Sequence(), v.Time())
 	records, err := r.closeLostTime(v, w.Root(), sequence, at)
 	if err != nil {
 		return 0, err
@@ -139,7 +213,8 @@ func (r *Restore) checkEmpty(ctx context.Context) error {
 		}
 	}
 	if len(left) > 0 {
-		return fmt.Errorf("%w: the streams %s are left of the lost journal; remove them, or take empty data directories",
+		return fmt.Errorf("%w: the streams %s are left of a journal; take new data directories or another NATS account, "+
+			"or remove them if no journald uses these servers",
 			journal.ErrOccupied, strings.Join(left, ", "))
 	}
 	return nil
@@ -147,13 +222,13 @@ func (r *Restore) checkEmpty(ctx context.Context) error {
 
 // readBackup returns a writer and the view at the end of the archive.
 func (r *Restore) readBackup(ctx context.Context) (*segment.Writer, *view.View, error) {
-	if err := cmp.Or(r.Archive.Refresh(ctx), r.Archive.RefreshSnapshots(ctx)); err != nil {
+	if err := r.Archive.RefreshAll(ctx); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", journal.ErrArchive, err)
 	}
 	w, err := r.writerAtEnd(ctx)
 	if segment.IsDamage(err) && r.Source == nil {
 		r.Logger.WarnContext(ctx, "going on past damage in the archive", "error", err)
-		w, err = r.Archive.NewWriterPastDamage(ctx, r.Key, r.Archive.Last(), r.Archive.TreeAt)
+		w, err = r.Archive.NewWriterPastDamage(ctx, r.key, r.Archive.Last(), r.Archive.TreeAt)
 	}
 	var v *view.View
 	if err == nil {
@@ -167,6 +242,9 @@ func (r *Restore) readBackup(ctx context.Context) (*segment.Writer, *view.View, 
 			err = fmt.Errorf("%w, or restore an older state from a copy of the archive that has only the objects before record %d", err, d.Sequence)
 		}
 	}
+	if err == nil && v.Sequence() >= w.Next() { // the archive has grown meanwhile
+		err = r.Archive.Check(ctx, w.Next(), v.Sequence(), func(batch []journal.Record) error { return w.Add(ctx, batch) })
+	}
 	return w, v, err
 }
 
@@ -178,7 +256,7 @@ func (r *Restore) writerAtEnd(ctx context.Context) (*segment.Writer, error) {
 		r.Logger.WarnContext(ctx, "the archive is not complete", "error", err)
 		lost = r.Archive.Last()
 	}
-	w, err := r.Archive.NewWriter(ctx, r.Key, lost)
+	w, err := r.Archive.NewWriter(ctx, r.key, lost)
 	if err == nil && r.Source != nil {
 		err = r.copySource(ctx, w)
 	}
@@ -220,6 +298,9 @@ func (r *Restore) copySource(ctx context.Context, w *segment.Writer) error {
 		err = fmt.Errorf("%w: the archive has other records than the backup; set archive.location to an empty one", journal.ErrOccupied)
 	}
 	if err == nil {
+		err = r.Archive.Create(ctx)
+	}
+	if err == nil {
 		err = r.Source.Each(ctx, w.Next(), func(batch []journal.Record) error { return w.Add(ctx, batch) })
 	}
 	if err != nil {
@@ -231,21 +312,31 @@ func (r *Restore) copySource(ctx context.Context, w *segment.Writer) error {
 // awaitLeases returns when every managed leader of the lost journal has stopped,
 // also one that the backup does not know. None can renew its lease meanwhile.
 func (r *Restore) awaitLeases(ctx context.Context, v *view.View) error {
-	wait := r.Lease
+	wait := max(r.Lease, patience(r.Mark)) // Prepare has relied on the clocks
 	for _, g := range v.Groups() {
 		if g.Policy.Election == policy.Managed {
 			wait = max(wait, time.Duration(g.Policy.Lease.Duration), time.Duration(g.LongestLease))
 		}
 	}
-	r.Announce(v.Sequence(), v.Time(), wait)
+	if r.Announce(v.Sequence(), v.Time(), wait); r.IsDrill {
+		return nil
+	}
 	if !sleep.For(ctx, wait) {
 		return context.Cause(ctx)
 	}
-	if err := r.Archive.Refresh(ctx); err != nil {
+	m, err := r.Archive.ReadMark(ctx)
+	if err == nil {
+		err = r.Archive.Refresh(ctx)
+	}
+	if err != nil {
 		return fmt.Errorf("%w: %w", journal.ErrArchive, err)
 	}
-	if r.Archive.Last() != v.Sequence() {
-		return fmt.Errorf("%w: a journald still writes to this archive; stop it, or restore into another archive", journal.ErrOccupied)
+	if !m.Renewed.Equal(r.Mark.Renewed) || r.Archive.Last() != v.Sequence() {
+		return stillAlive(m)
+	}
+	// An original that was restarting is back by now.
+	if m := r.Open.FindLiving(ctx, r.SourceLocation, r.Mark.Location); m != nil {
+		r.CopyOf = m.Location
 	}
 	return nil
 }

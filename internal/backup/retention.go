@@ -194,6 +194,9 @@ func (b *Backup) secure(ctx context.Context, from, to uint64) error {
 	if err := b.opts.Archive.Refresh(ctx); err != nil {
 		return err
 	}
+	if err := b.opts.Owner.claim(ctx); err != nil {
+		return err
+	}
 	// A share that was unmounted during an upload looks pruned too, but has no acceptance.
 	if b.opts.Archive.AcceptedLoss() == 0 && b.opts.Archive.Missing(0, from-1) != nil {
 		return errors.New("it waits until the missing records are back, or their loss is accepted")

@@ -120,6 +120,7 @@ type Node struct {
 	notifier   *notify.Notifier // nil without receivers
 	segments   *segment.Archive // nil without archive.location
 	backup     *backup.Backup   // likewise
+	owner      *backup.Owner
 	status     *status.Sampler
 
 	natsClients *natsserver.ClientRegistry // nil unless the embedded server has identities or retention
@@ -225,12 +226,12 @@ func (n *Node) open(ctx context.Context) error {
 	if n.Log, err = openJournal(ctx, options); err != nil {
 		return err
 	}
+	if err := n.admit(ctx); err != nil {
+		return err
+	}
 	openCtx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 
-	if err := n.checkArchive(openCtx); err != nil {
-		return err
-	}
 	n.startup.WaitFor("the key-value buckets")
 	if err := n.openBuckets(openCtx, n.Log.Replicas()); err != nil {
 		return err
@@ -319,7 +320,7 @@ func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Positions = observer.NewPositions(n.Log.JetStream(), n.Log.Replicas())
 	c.Instance = n.effective.Instance
 	c.Log = n.Log
-	c.Lease = n.Log.NewLease(leaseDuration)
+	c.Lease = originalsLease{n.Log.NewLease(leaseDuration), n.owner}
 	c.Connect = n.targets.Connect
 	c.Leaders, c.ScanLeaders, c.DropLeader = n.leaders.Target, n.leaders.Scan, n.leaders.Drop
 	c.Alive = n.heartbeats
@@ -357,6 +358,7 @@ func (n *Node) newServer(
 		Size:           n.size,
 		ConfirmedEnd:   n.confirmedEnd,
 		Durability:     n.durability,
+		ReadOnly:       n.owner.Passive,
 		AppendObstacle: n.Log.Obstacle,
 		AdoptRebuild:   n.adoptRebuild,
 		Logger:         n.logger,
@@ -391,6 +393,7 @@ func (n *Node) run(ctx context.Context) error {
 	archiving := newTaskGroup(context.WithoutCancel(ctx))
 	archiving.start("storing snapshots and checkpoints failed", n.keeper.Run)
 	archiving.start("the journal can't be trusted", n.checkSeals)
+	archiving.start("the journal is outdated", n.owner.Run)
 	if n.backup != nil {
 		archiving.start("the backup failed", n.backup.Run)
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"path/filepath"
 
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
@@ -19,6 +20,8 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 		Grace:     status.DefaultGrace,
 
 		Credentials: n.credentials,
+		Identity:    identity.Journal(n.Log.Identity()),
+		Concerns:    n.identityConcerns,
 	}
 	if n.effective.NATS.URL == "" {
 		options.DataDir = filepath.Join(n.effective.Data, "jetstream")

@@ -31,6 +31,9 @@ func (s *Service) Renew(ctx context.Context, key alive.Key, request *api.Heartbe
 		return nil, err
 	}
 
+	if err := s.checkWritable(); err != nil {
+		return nil, err
+	}
 	if request.Revision == 0 { // no other revision creates a key
 		if err := s.admitHeartbeatKey(ctx, key); err != nil {
 			return nil, err

@@ -41,6 +41,7 @@ type Options struct {
 	Size         func(context.Context) (JournalSize, error)
 	ConfirmedEnd func(context.Context) (uint64, error)
 	Access       func() *access.Control
+	ReadOnly     func() error
 	HasApprovals func(group string) bool
 }
 

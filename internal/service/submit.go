@@ -145,6 +145,9 @@ func (s *Service) AppendsFailSince() (since time.Time) {
 // storeEvents appends events to the journal. It also detects the beginning and
 // the end of an outage.
 func (s *Service) storeEvents(ctx context.Context, events []journal.Event) ([]journal.Ack, error) {
+	if err := s.checkWritable(); err != nil {
+		return nil, err
+	}
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, s.AppendTimeout)
 	defer cancel()
@@ -211,6 +214,17 @@ func RefuseReserved(e *journal.Event) *api.Error {
 		return api.NewError(http.StatusForbidden, "projector-only",
 			"the source "+e.Source+" is the projector's; "+
 				"name yourself, as in candidate/jm-1, observer/k8s or operator/alice")
+	}
+	return nil
+}
+
+// checkWritable answers with 503, so that a client tries its other servers.
+func (s *Service) checkWritable() error {
+	if s.opts.ReadOnly == nil {
+		return nil
+	}
+	if err := s.opts.ReadOnly(); err != nil {
+		return api.NewError(http.StatusServiceUnavailable, "passive", err.Error())
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (
 		return nil, err
 	}
 	config.MaxBytes = l.wantedSize(ctx, 0)
-	return l.js.CreateStream(ctx, config)
+	return l.createWithIdentity(ctx, config)
 }
 
 // findStream checks the existing stream. It does not create one.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
@@ -62,6 +63,9 @@ type Options struct {
 	// Guard is asked before an empty journal is created, unless Importing is
 	// set. Its error is wrapped with [ErrMissing]. It is optional.
 	Guard CreationGuard
+
+	// Identity is the [Log.Identity] of a stream that Open creates. It is optional.
+	Identity string
 
 	// Archive has the records that were cut. It is optional.
 	Archive Archive
@@ -119,6 +123,8 @@ type Server interface {
 //
 // A Log is safe for concurrent use.
 type Log struct {
+	identity identity.Journal
+
 	opts             Options
 	logger           *slog.Logger
 	durability       Durability
@@ -231,6 +237,7 @@ func (l *Log) start(ctx context.Context) error {
 		}
 	}
 
+	l.loadIdentity(ctx)
 	l.noteStoredSequence(l.stream.CachedInfo().State.LastSeq)
 	l.noteRaftGroup(l.stream.CachedInfo())
 	l.noteCut(l.stream.CachedInfo())

@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
@@ -46,6 +47,7 @@ type Options struct {
 	Archive   natslog.Archive
 	Retention bool
 	Restoring bool
+	Identity  string
 
 	Instance string // name of this process; default: journald
 	Logger   *slog.Logger
@@ -110,6 +112,7 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		Archive:           opts.Archive,
 		Retention:         opts.Retention,
 		Restoring:         opts.Restoring,
+		Identity:          opts.Identity,
 		Replicas:          opts.Replicas,
 		MaxBytes:          opts.MaxBytes,
 		Instance:          opts.Instance,
@@ -159,7 +162,7 @@ func openSingle(ctx context.Context, opts natslog.Options, server natsserver.Opt
 	if opts.Server, err = natsserver.New(server); err != nil {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
-	return openThen(ctx, opts, func() error { return dir.NoteJournal() })
+	return openThen(ctx, opts, func(id identity.Journal) error { return dir.NoteJournal(id) })
 }
 
 func openMember(ctx context.Context, opts natslog.Options, server natsserver.Options, embedded *Embedded) (*Log, error) {
@@ -168,12 +171,19 @@ func openMember(ctx context.Context, opts natslog.Options, server natsserver.Opt
 	if embedded.Progress != nil {
 		options.WaitFor = embedded.Progress.WaitFor
 	}
-	member, err := cluster.New(options)
-	if err != nil {
-		return nil, fmt.Errorf("open the journal: %w", err)
+	for {
+		member, err := cluster.New(options)
+		if err != nil {
+			return nil, fmt.Errorf("open the journal: %w", err)
+		}
+		opts.Server = member
+		log, err := openThen(ctx, opts, member.Opened)
+		rejoin, ok := errors.AsType[*cluster.Rejoin](err)
+		if !ok {
+			return log, err
+		}
+		options.Identity = rejoin.Identity
 	}
-	opts.Server = member
-	return openThen(ctx, opts, member.Opened)
 }
 
 func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*Log, error) {
@@ -192,22 +202,27 @@ func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*L
 			"A new one would assign all epochs again. Check nats.url and its account, "+
 			"bring the journal there with `journald import`, or take another directory for a new journal", ErrWrongDataDir, dataDir)
 	}
-	if err == nil && !opts.Known {
-		// With external servers a writable directory is not required.
-		if err := dir.NoteJournal(); err != nil && opts.Logger != nil {
-			opts.Logger.WarnContext(ctx, "a loss of the journal would not be noticed at the next start", "error", err)
-		}
+	if err != nil {
+		return nil, err
 	}
-	return log, err
+	logger, id := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)), identity.Journal(log.Identity())
+	if known := dir.Identity(); known != "" && known != id {
+		logger.WarnContext(ctx, "nats.url has another journal than at the last start", "was", known.Describe(), "is", id.Describe())
+	}
+	// With external servers a writable directory is not required.
+	if err := dir.NoteJournal(id); err != nil {
+		logger.WarnContext(ctx, "a loss of the journal would not be noticed at the next start", "error", err)
+	}
+	return log, nil
 }
 
 // openThen opens the log and calls opened. If that fails, it closes the log.
-func openThen(ctx context.Context, opts natslog.Options, opened func() error) (*Log, error) {
+func openThen(ctx context.Context, opts natslog.Options, opened func(identity.Journal) error) (*Log, error) {
 	log, err := natslog.Open(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
-	if err := opened(); err != nil {
+	if err := opened(identity.Journal(log.Identity())); err != nil {
 		return nil, errors.Join(fmt.Errorf("open the journal: %w", err), log.Close(context.WithoutCancel(ctx)))
 	}
 	return log, nil

@@ -40,6 +40,7 @@ type Archive struct {
 	listed   atomic.Pointer[catalog]
 	views    atomic.Pointer[[]archive.Snapshot]
 	accepted atomic.Uint64
+	aside    atomic.Pointer[map[string]bool] // names of hidden objects
 
 	mu         sync.Mutex
 	distrusted map[object]bool
@@ -50,6 +51,7 @@ func New(store blob.Store) (*Archive, error) {
 	a := &Archive{store: store, distrusted: map[object]bool{}}
 	a.listed.Store(&catalog{})
 	a.views.Store(&[]archive.Snapshot{})
+	a.aside.Store(&map[string]bool{})
 	var errs [4]error
 	a.codec, errs[0] = newCodec()
 	a.headers, errs[1] = lru.New[object, *header](cachedHeaders)
@@ -88,32 +90,45 @@ func (a *Archive) list(ctx context.Context, folder string) ([]blob.Object, error
 	return a.store.List(ctx, folder)
 }
 
-func (a *Archive) remove(ctx context.Context, o object) error {
+func (a *Archive) remove(ctx context.Context, name string) error {
 	ctx, cancel := withTimeFor(ctx, 0)
 	defer cancel()
-	return a.store.Delete(ctx, o.name())
+	return a.store.Delete(ctx, name)
 }
 
 // Refresh lists the segments and tails. It ignores other files.
 func (a *Archive) Refresh(ctx context.Context) error {
 	var objects []object
 	var accepted uint64
+	var aside map[string]bool
 	// In this order, because a tail is removed after its segment is stored.
 	for _, folder := range []string{tailsFolder, segmentsFolder} {
 		entries, err := a.list(ctx, folder)
 		if err != nil {
 			return err
 		}
+		if folder == tailsFolder {
+			aside = asideIn(entries)
+		}
 		for _, entry := range entries {
 			accepted = max(accepted, parseLoss(entry.Name))
-			if o, ok := parseName(entry.Name); ok {
+			if o, ok := parseName(entry.Name); ok && !aside[entry.Name] {
 				objects = append(objects, o)
 			}
 		}
 	}
 	a.accepted.Store(accepted)
+	a.aside.Store(&aside)
 	a.listed.Store(new(newCatalog(objects)))
 	return nil
+}
+
+// RefreshAll also lists the snapshots.
+func (a *Archive) RefreshAll(ctx context.Context) error {
+	if err := a.Refresh(ctx); err != nil {
+		return err
+	}
+	return a.RefreshSnapshots(ctx)
 }
 
 func (a *Archive) catalog() catalog { return *a.listed.Load() }

@@ -96,6 +96,9 @@ const lossPrefix = tailsFolder + "/lost-up-to-"
 
 // AcceptLoss notes that records up to a sequence may be gone. Those that are left stay readable.
 func (a *Archive) AcceptLoss(ctx context.Context, last uint64) error {
+	if err := a.Create(ctx); err != nil {
+		return err
+	}
 	return a.put(ctx, fmt.Sprint(lossPrefix, last), []byte("written by journald accept-loss\n"))
 }
 

@@ -1,10 +1,12 @@
 // Package segment keeps the records of a journal in a [blob.Store], as objects
-// that never change:
+// that never change, except for the mark:
 //
 //	segments/FIRST-LAST-ROOT.zst   up to 65,536 records
 //	tails/FIRST-LAST-ROOT.zst      newer records, until a larger object has them
 //	views/NAME                     snapshots of the view, with which a restore begins
 //	tails/lost-up-to-LAST          an operator has accepted the loss of records
+//	tails/set-aside-NAME           hides an object that another journal has written
+//	owners/NUMBER-IDENTITY         the mark of the journal that may write
 //
 // ROOT is the Merkle root of the journal up to LAST. So two writers of one journal
 // agree on the names, and no store needs a conditional write. Each object

@@ -51,17 +51,22 @@ func (a *Archive) nextFrame(ctx context.Context, from, to uint64, subjects []str
 			return nil
 		}
 		f := &h.Frames[i]
-		text, err := a.lines(ctx, o, f)
-		if err != nil {
-			return err
-		}
-		if batch, err = f.parse(o, text, from, to); err == nil && i == 0 && from <= f.First && !batch[0].Follows(o.after) {
+		var err error
+		if batch, err = a.readFrame(ctx, o, f, from, to); err == nil && i == 0 && from <= f.First && !batch[0].Follows(o.after) {
 			return o.damaged("its first records are missing")
 		}
 		last = f.Last
 		return err
 	})
 	return batch, last, err
+}
+
+func (a *Archive) readFrame(ctx context.Context, o object, f *frame, from, to uint64) ([]journal.Record, error) {
+	text, err := a.lines(ctx, o, f)
+	if err != nil {
+		return nil, err
+	}
+	return f.parse(o, text, from, to)
 }
 
 // lines returns the text of a frame. An answer often needs many single records of the same one.

@@ -3,7 +3,6 @@ package segment
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -27,7 +25,7 @@ func (a *Archive) RefreshSnapshots(ctx context.Context) error {
 	}
 	var snapshots []archive.Snapshot
 	for _, entry := range entries {
-		if s, ok := archive.ParseName(strings.TrimPrefix(entry.Name, viewsFolder+"/")); ok {
+		if s, ok := archive.ParseName(strings.TrimPrefix(entry.Name, viewsFolder+"/")); ok && !(*a.aside.Load())[entry.Name] {
 			s.Bytes = uint64(entry.Size)
 			snapshots = append(snapshots, s)
 		}
@@ -61,8 +59,7 @@ func (a *Archive) PutSnapshot(ctx context.Context, s archive.Snapshot, content [
 func (a *Archive) LoadSnapshot(ctx context.Context, s archive.Snapshot) (*view.View, error) {
 	isOurs := false
 	err := a.Each(ctx, s.Sequence, s.Sequence, nil, func(batch []journal.Record) error {
-		leaf := seal.Leaf(&batch[0])
-		isOurs = strings.HasSuffix(s.Name(), hex.EncodeToString(leaf[:]))
+		isOurs = namesRecord(s.Name(), &batch[0])
 		return nil
 	})
 	if err != nil {

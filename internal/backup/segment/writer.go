@@ -285,7 +285,7 @@ func (w *Writer) removeTailsIn(ctx context.Context, o object) {
 		}
 		if !w.surplus[other] || refusals == maxRefusals {
 			kept = append(kept, other)
-		} else if err := w.archive.remove(ctx, other); err != nil {
+		} else if err := w.archive.remove(ctx, other.name()); err != nil {
 			kept, refusals, w.warning = append(kept, other), refusals+1, err
 		} else {
 			delete(w.surplus, other)

@@ -13,6 +13,10 @@ var ErrCold = errors.New("it is in cold storage, and has to be thawed before it 
 // Store has objects with names such as folder/name. It is safe for concurrent
 // use, also by several processes. A read sees every write that has returned.
 type Store interface {
+	// Create makes the directory of a new store. Put never does, so that it writes
+	// nothing below a mount point whose share is gone.
+	Create(ctx context.Context) error
+
 	// Put stores a whole object durably, or none of it. After an error it may be stored.
 	Put(ctx context.Context, name string, content []byte) error
 

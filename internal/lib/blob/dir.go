@@ -29,7 +29,7 @@ type dir struct {
 	calls chan struct{}
 }
 
-// Dir returns the store in a directory, which the first Put creates.
+// Dir returns the store in a directory.
 func Dir(path string) Store { return &dir{path: path, calls: make(chan struct{}, maxCalls)} }
 
 // call returns when ctx ends, even if the file system does not answer. Nothing can
@@ -81,13 +81,40 @@ func (d *dir) write(file string, content []byte) error {
 	return disk.SyncDir(filepath.Dir(file))
 }
 
-// makeDir is a durable [os.MkdirAll].
+// makeDir creates a missing directory durably, but not its parents.
 func makeDir(path string) error {
-	parent := filepath.Dir(path)
-	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || parent == path {
+	if err := os.Mkdir(path, 0o750); errors.Is(err, fs.ErrExist) {
+		return nil
+	} else if err != nil {
 		return err
 	}
-	return cmp.Or(makeDir(parent), os.MkdirAll(path, 0o750), disk.SyncDir(parent))
+	return disk.SyncDir(filepath.Dir(path))
+}
+
+func (d *dir) Create(ctx context.Context) error {
+	_, err := call(ctx, d, func() (any, error) {
+		path := filepath.Clean(d.path)
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		if parent := filepath.Dir(path); looksUnmounted(parent) {
+			return nil, fmt.Errorf("%s is missing or empty, like a share that is not mounted: mount it, or create %s for a new archive",
+				parent, path)
+		}
+		return nil, makeDir(path)
+	})
+	return err
+}
+
+// looksUnmounted reports whether a directory has no entry, and no file system of its own.
+func looksUnmounted(path string) bool {
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	device, _ := disk.FileID(path)
+	above, _ := disk.FileID(path + "/..")
+	return len(entries) == 0 && device == above
 }
 
 func removeAbandoned(path string) error {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 )
@@ -30,7 +31,10 @@ type S3Options struct {
 	// variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.
 	Credentials string
 
-	// CloudIdentity asks the cloud's metadata or token service for credentials instead.
+	// KMSKey is the id of a key with which the store is asked to encrypt each object.
+	KMSKey string
+
+	// CloudIdentity asks AWS's metadata or token service for credentials instead.
 	CloudIdentity bool
 
 	Environment func(name string) string // if nil, no variable is set
@@ -49,11 +53,25 @@ func (o *S3Options) credentials() (*credentials.Credentials, error) {
 	case o.CloudIdentity:
 		return credentials.NewIAM(""), nil
 	case file != "":
-		return credentials.NewFileAWSCredentials(file, cmp.Or(o.variable("AWS_PROFILE"), "default")), nil
+		profile := cmp.Or(o.variable("AWS_PROFILE"), "default")
+		return credentials.New(keyFile{&credentials.FileAWSCredentials{Filename: file, Profile: profile}}), nil
 	case id != "":
 		return credentials.NewStaticV4(id, o.variable("AWS_SECRET_ACCESS_KEY"), o.variable("AWS_SESSION_TOKEN")), nil
 	}
 	return nil, errors.New("there are no credentials: name their file, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+}
+
+// keyFile refuses a profile without a key, with which requests would go unsigned.
+type keyFile struct {
+	*credentials.FileAWSCredentials
+}
+
+func (f keyFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
+	value, err := f.FileAWSCredentials.RetrieveWithCredContext(c)
+	if err == nil && value.AccessKeyID == "" {
+		err = fmt.Errorf("the profile %s in %s has no aws_access_key_id; for a role, set archive.cloudIdentity", f.Profile, f.Filename)
+	}
+	return value, err
 }
 
 const (
@@ -79,10 +97,12 @@ func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 type s3 struct {
 	client         *minio.Core
 	bucket, prefix string
+	encryption     encrypt.ServerSide // may be nil
 }
 
 func openS3(location string, o S3Options) (Store, error) {
-	endpoint, err := url.Parse(cmp.Or(o.Endpoint, o.variable("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com"))
+	o.Endpoint = cmp.Or(o.Endpoint, o.variable("AWS_ENDPOINT_URL"))
+	endpoint, err := url.Parse(cmp.Or(o.Endpoint, "https://s3.amazonaws.com"))
 	if err != nil || (endpoint.Scheme != "http" && endpoint.Scheme != "https") || strings.Trim(endpoint.Path, "/") != "" {
 		return nil, errors.New("the endpoint is not a URL such as https://s3.example.org:9000")
 	}
@@ -105,15 +125,26 @@ func openS3(location string, o S3Options) (Store, error) {
 
 	s := &s3{}
 	s.bucket, s.prefix, _ = strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
-	s.client, err = minio.NewCore(endpoint.Host, options)
+	if s.client, err = minio.NewCore(endpoint.Host, options); err != nil {
+		return nil, err
+	}
+	if o.Endpoint != "" { // a dual-stack name would bypass the private DNS of a VPC endpoint
+		s.client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+	}
+	if o.KMSKey != "" {
+		s.encryption, err = encrypt.NewSSEKMS(o.KMSKey, nil)
+	}
 	return s, err
 }
 
 func (s *s3) key(name string) string { return path.Join(s.prefix, name) }
 
+// Create does nothing: a missing bucket is an error of each request.
+func (s *s3) Create(context.Context) error { return nil }
+
 func (s *s3) Put(ctx context.Context, name string, content []byte) error {
 	_, err := s.client.Client.PutObject(ctx, s.bucket, s.key(name), bytes.NewReader(content), int64(len(content)),
-		minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true})
+		minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ServerSideEncryption: s.encryption})
 	return s.describe("store", name, err)
 }
 
@@ -168,6 +199,8 @@ func (s *s3) describe(action, name string, err error) error {
 		err = fs.ErrNotExist
 	case code == "InvalidObjectState":
 		err = ErrCold
+	case code == "PermanentRedirect", code == "AuthorizationHeaderMalformed":
+		err = fmt.Errorf("%w; set archive.region to the region of the bucket", err)
 	case errors.Is(err, fs.ErrNotExist):
 		err = errors.New(err.Error()) // a local file is missing, such as that of the credentials, and not the object
 	}

@@ -46,7 +46,7 @@ func (m *Member) grow(ctx context.Context) (err error) {
 		opts.MaxBytes = max(storesize.DefaultJournal(store), int64(min(2*info.Bytes, info.MaxBytes))) //nolint:gosec // was an int64
 	}
 	opts.Server, opts.Importing, opts.Known = running{m.Server}, true, last > 0
-	opts.Restoring = single.HasRetention()
+	opts.Restoring, opts.Identity = single.HasRetention(), single.Identity()
 	log, err := natslog.Open(ctx, opts)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (m *Member) grow(ctx context.Context) (err error) {
 	if err := m.copyJournal(ctx, single, log, last); err != nil {
 		if errors.Is(err, journal.ErrOccupied) {
 			err = fmt.Errorf("%w: it has the journal of a single instance, and the cluster has another one. "+
-				"Start it without nats.cluster again, or join the cluster with an empty directory: %w", datadir.ErrContradiction, err)
+				"Start it without nats.cluster again, or move it aside to join that cluster: %w", datadir.ErrContradiction, err)
 		}
 		return err
 	}

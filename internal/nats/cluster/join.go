@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/journal"
@@ -51,6 +52,9 @@ func (m *Member) join(ctx context.Context) error {
 func (m *Member) await(ctx context.Context, awaited func(context.Context) (string, error)) error {
 	var shown string
 	for {
+		if err := m.adoptIdentity(); err != nil {
+			return err
+		}
 		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 		reason, err := awaited(requestCtx)
 		cancel()
@@ -60,7 +64,7 @@ func (m *Member) await(ctx context.Context, awaited func(context.Context) (strin
 
 		switch {
 		case m.IsRemoved():
-			return errors.New("this member was removed from its cluster; to add it again, start it with an empty data directory")
+			return errors.New("this member was removed from its cluster; to add it again, move its data directory aside")
 		case err != nil || reason == "":
 			return err
 		case reason != shown:
@@ -85,9 +89,11 @@ func (m *Member) majority() string {
 }
 
 func (m *Member) awaitedMajority(context.Context) (string, error) {
-	switch meta := m.meta(); {
+	switch meta, refusal := m.meta(), m.whyAlone(); {
 	case meta.Leader != "":
 		return "", nil
+	case refusal != "":
+		return m.majority() + ", but " + refusal, nil
 	case !meta.IsCopied:
 		return m.majority() + ", or for all of them if it is new", nil
 	}
@@ -156,7 +162,8 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 // journal. Only then may an empty one be created.
 func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
 	if guard := m.opts.Log.Guard; guard != nil && guard.MayCreateJournal(ctx) != nil {
-		return "`journald restore` on one member, since the archive has a journal or can't be read", nil //nolint:nilerr // a reason to wait
+		//nolint:nilerr // a reason to wait
+		return "`journald restore` on one member, since the archive has a journal, can't be read, or its directory is missing", nil
 	}
 	silent := m.meta().Peers
 	var knowing string
@@ -170,7 +177,7 @@ func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
 
 	switch {
 	case knowing != "":
-		return "the journal that member " + knowing + " brings or has had; if that is lost, `journald import` restores a backup", nil
+		return "the journal that member " + knowing + " brings or has had; if every copy is lost, `journald restore` continues from a backup", nil
 	case errors.Is(err, context.DeadlineExceeded):
 		return "member " + m.peers.name(silent[0]) + ", which may bring a journal", nil
 	case err == nil && len(m.meta().Peers) < m.opts.Log.Replicas:
@@ -228,7 +235,7 @@ func (m *Member) verifyKeptCopy(ctx context.Context) error {
 // They may need this member for their majority until then, and so may others
 // that import the same records.
 func (m *Member) FinishImport(ctx context.Context) error {
-	if err := m.dir.NoteJournal(); err != nil {
+	if err := m.dir.NoteJournal(journalfiles.Identity(m.opts.Server.Dir)); err != nil {
 		return err
 	}
 	if err := m.awaitCopies(ctx, natslog.Name); err != nil {

@@ -3,6 +3,7 @@
 // NATS replicates the journal, and elects a leader for each stream. This
 // package adds the rest that a store of leases needs:
 //
+//   - Only servers of the same journal may connect (admission.go).
 //   - A member opens the journal only when it is the right one (join.go), and
 //     a single instance brings its journal along (growth.go).
 //   - The members notice the loss of one within seconds (peers.go), and elect
@@ -27,6 +28,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
@@ -41,6 +43,9 @@ type Options struct {
 	Server natsserver.Options // with a Cluster and a Logger
 	Log    natslog.Options    // those with which the journal will be opened
 
+	// Identity is that of a [Rejoin], if there was one.
+	Identity identity.Journal
+
 	// WaitFor is told the reason for each wait of the start. It is optional.
 	WaitFor func(reason string)
 }
@@ -48,9 +53,10 @@ type Options struct {
 // Member is an embedded server in a cluster. It implements [natslog.Server].
 type Member struct {
 	*natsserver.Server
-	opts   Options
-	name   string
-	logger *slog.Logger
+	opts      Options
+	name      string
+	logger    *slog.Logger
+	admission *admission
 
 	// These are set by Start.
 	dir         *datadir.Dir
@@ -68,7 +74,8 @@ type Member struct {
 func New(opts Options) (*Member, error) {
 	m := &Member{opts: opts, name: opts.Server.Name, logger: opts.Server.Logger, stop: func() {}}
 	m.copiesError.Store(new(errors.New("they have not been checked yet")))
-	opts.Server.PrepareDataDir = m.prepareDataDir
+	m.admission = &admission{logger: m.logger}
+	opts.Server.PrepareDataDir, opts.Server.Admission = m.prepareDataDir, m.admission
 
 	// Servers without data form a cluster only if all of them vote, and they
 	// take the number of routes for all. If the routes left out the server
@@ -99,6 +106,16 @@ func (m *Member) prepareDataDir(ctx context.Context) (tags []string, err error) 
 		m.logger.WarnContext(ctx, "starting without a safeguard against joining another cluster", "error", err)
 	}
 
+	switch id := cmp.Or(m.opts.Identity, m.dir.Identity()); {
+	case m.opts.Log.Importing && !journalfiles.Exists(path):
+		m.admission.credential = empty // the journal that the directory has known is being replaced
+	case id != "":
+		m.admission.credential = string(id)
+	case journalfiles.Exists(path):
+		m.admission.credential = unnamed
+	default:
+		m.admission.credential = empty
+	}
 	if m.dir.HasJournal() || m.opts.Log.Importing {
 		tags = []string{knowsJournalTag}
 	}
@@ -121,7 +138,11 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	if m.js, err = jetstream.New(conn); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
-	if m.peers, err = newPeers(m.system, m.name, m.dir.Members(), m.opts.Log.Importing); err != nil {
+	own := reply{Name: m.name, Importing: m.opts.Log.Importing}
+	if m.admission.credential != empty {
+		own.Journal = m.dir.Identity()
+	}
+	if m.peers, err = newPeers(m.system, own, m.dir.Members()); err != nil {
 		return err
 	}
 
@@ -144,13 +165,23 @@ func (m *Member) Start(ctx context.Context) (err error) {
 
 // Opened must be called when the journal is open. Network clients can connect
 // from then on. Earlier, their events could take the sequences of records that
-// are still being copied.
-func (m *Member) Opened() error {
+// are still being copied. The error may be a [*Rejoin].
+//
+// The restart after it also makes NATS snapshot its list of streams. Without a snapshot
+// a member that loses its disk replays the stream's creation, and as its first leader
+// counts the votes of other empty members.
+func (m *Member) Opened(id identity.Journal) error {
 	if m.opts.Log.Importing {
 		return nil
 	}
+	if err := m.dir.NoteJournal(id); err != nil {
+		return err
+	}
+	if m.admission.credential != string(id) {
+		return &Rejoin{id}
+	}
 	m.AdmitClients()
-	return m.dir.NoteJournal()
+	return nil
 }
 
 func (m *Member) connect(user nats.Option) (*nats.Conn, error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
@@ -45,13 +46,16 @@ type peers struct {
 	names    map[string]string // by peer id
 	members  []string          // peer ids of the voting members
 	ownReply reply
+
+	firstJournal int // the first ping that was answered with an identity
 }
 
 // reply is the answer to a ping. NATS's own has only the name.
 type reply struct {
-	Name      string   `json:"name"`
-	Members   []string `json:"members,omitempty"`
-	Importing bool     `json:"importing,omitempty"`
+	Name      string           `json:"name"`
+	Journal   identity.Journal `json:"journal,omitempty"` // of its data directory
+	Members   []string         `json:"members,omitempty"`
+	Importing bool             `json:"importing,omitempty"`
 
 	// Leaderless has the Raft groups in which the member would start an election.
 	Leaderless map[string]natsserver.LogEnd `json:"leaderless,omitempty"`
@@ -60,18 +64,19 @@ type reply struct {
 // answer has the numbers of the newest pings that a member has answered.
 type answer struct {
 	ping, whileImporting, whileLeaderless int
+	journal                               identity.Journal
 	leaderless                            map[string]natsserver.LogEnd
 }
 
-func newPeers(system *nats.Conn, name string, members []string, importing bool) (*peers, error) {
+func newPeers(system *nats.Conn, own reply, members []string) (*peers, error) {
 	p := &peers{
 		conn:     system,
 		inbox:    system.NewInbox() + ".",
 		answers:  map[string]answer{},
 		names:    map[string]string{},
-		ownReply: reply{Name: name, Importing: importing},
+		ownReply: own,
 	}
-	p.learn(append(slices.Clip(members), name))
+	p.learn(append(slices.Clip(members), own.Name))
 
 	// NATS's own answer shares a queue with requests that wait for the disk.
 	_, err := system.Subscribe(pingSubject, p.respond)
@@ -121,6 +126,9 @@ func (p *peers) receive(m *nats.Msg) {
 	id := natsconn.PeerID(r.Name)
 	a := p.answers[id]
 	a.ping = max(a.ping, number)
+	if journal := identity.Parse(string(r.Journal)); journal != "" {
+		a.journal, p.firstJournal = journal, cmp.Or(p.firstJournal, number)
+	}
 	if len(r.Leaderless) > 0 {
 		a.whileLeaderless, a.leaderless = number, r.Leaderless
 	}
@@ -146,6 +154,19 @@ func (p *peers) answered(id string, last int) bool {
 }
 
 func (p *peers) hears(id string) bool { return p.answered(id, awayAfter) }
+
+// identities returns those of the members' journals, once all had the time to answer.
+func (p *peers) identities() (heard []identity.Journal) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.answers {
+		if a.journal != "" && p.pings > p.firstJournal {
+			heard = append(heard, a.journal)
+		}
+	}
+	slices.Sort(heard)
+	return slices.Compact(heard)
+}
 
 // countHeard returns how many of the members this one hears.
 func (p *peers) countHeard(ids []string) (n int) {

@@ -7,7 +7,8 @@
 // cluster assigns too. So the directory records its role, and [Claim] compares
 // it with the configuration before NATS opens a file.
 //
-//	DATA/role.json     the role
+//	DATA/role.json     the role, and the journal's identity
+//	DATA/last-run.json where the directory was last used
 //	DATA/jetstream/    the files of NATS
 //	DATA/single/       the files of the single instance from which a cluster grew
 //	DATA/unverified/   a member's copy, until it is found in the cluster's journal
@@ -15,6 +16,7 @@ package datadir
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,6 +29,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
@@ -61,9 +64,10 @@ type Role struct {
 // content is the content of roleFile.
 type content struct {
 	Role
-	HasJournal bool     `json:"hasJournal"` // a journal was opened with this directory
-	Growth     growth   `json:"growth,omitzero"`
-	Members    []string `json:"members,omitzero"` // names that the cluster's members have had
+	HasJournal bool             `json:"hasJournal"` // a journal was opened with this directory
+	Identity   identity.Journal `json:"journal,omitzero"`
+	Growth     growth           `json:"growth,omitzero"`
+	Members    []string         `json:"members,omitzero"` // names that the cluster's members have had
 }
 
 // Dir is a data directory with its role. It is safe for concurrent use.
@@ -101,6 +105,7 @@ func Read(path string) (*Dir, error) {
 	case hasFiles:
 		d.content = content{Role: Role{Mode: Single}, HasJournal: true}
 	}
+	d.content.Identity = cmp.Or(journalfiles.Identity(path), identity.Parse(string(d.content.Identity)))
 	return d, nil
 }
 
@@ -134,7 +139,9 @@ func Claim(path string, want Role, importing bool) (*Dir, error) {
 		err = d.update(func(c *content) {
 			// Without files, the journal that was known is not this role's.
 			c.HasJournal = c.HasJournal && (c.Mode == want.Mode || want.Mode == Single)
-			c.Role = want
+			if c.Role = want; !c.HasJournal && !journalfiles.Exists(path) {
+				c.Identity = ""
+			}
 		})
 	}
 	if err == nil && d.content.Growth == waiting {
@@ -188,7 +195,7 @@ func (d *Dir) checkJournalIsHere() error {
 	}
 	return fmt.Errorf("%w: %w", journal.ErrHole, d.refuse("had a journal, and its files in "+d.join(natsFiles)+" are gone. "+
 		"A new journal would assign all epochs again. Put the files back, "+
-		"restore a backup with `journald import`, or take another directory for a new journal"))
+		"continue from a backup with `journald restore`, or take another directory for a new journal"))
 }
 
 // raftPeersFile returns the file in which a member of a NATS cluster lists the
@@ -206,9 +213,12 @@ func (d *Dir) mayBePeer(name string) bool {
 // empty one then.
 func (d *Dir) HasJournal() bool { return d.read().HasJournal }
 
+// Identity returns that of the directory's journal, or "" if it knows none.
+func (d *Dir) Identity() identity.Journal { return d.read().Identity }
+
 // NoteJournal records that the journal exists. A directory without a role gets
 // that of an external journal.
-func (d *Dir) NoteJournal() error {
+func (d *Dir) NoteJournal(id identity.Journal) error {
 	if err := os.MkdirAll(d.path, 0o750); err != nil {
 		return fmt.Errorf("make the data directory: %w", err)
 	}
@@ -216,7 +226,7 @@ func (d *Dir) NoteJournal() error {
 		if c.Mode == "" {
 			c.Mode = External
 		}
-		c.HasJournal = true
+		c.HasJournal, c.Identity = true, id
 	})
 }
 

@@ -42,7 +42,7 @@ func (d *Dir) beginGrowth(want Role) error {
 	if exists(d.join(singleDir, natsFiles)) {
 		return d.refuse("has two journals of single instances; move " + d.SinglePath() + " elsewhere")
 	}
-	return d.update(func(c *content) { *c = content{Role: want, HasJournal: true, Growth: waiting} })
+	return d.update(func(c *content) { *c = content{Role: want, HasJournal: true, Identity: c.Identity, Growth: waiting} })
 }
 
 // setSingleAside moves the single instance's files to where the member's server

@@ -15,9 +15,9 @@ const unverifiedDir = "unverified"
 
 // KeepCopy protects a member's copy of the journal until [Dir.ReleaseCopy].
 //
-// Names can't show that the servers at the routes are still the same cluster.
-// They may have been set up anew, or restored from an older backup. NATS would
-// then replace this copy, which may be the only one with the newest records.
+// The servers at the routes may be of a release without identities, or may have been
+// rolled back together. NATS would then replace this copy, which may be the only one
+// with the newest records.
 // The copy of an earlier start stays if it was never released.
 func (d *Dir) KeepCopy() error {
 	kept, unfinished := d.join(unverifiedDir), d.join(unverifiedDir+".new")
@@ -53,5 +53,5 @@ func (d *Dir) ForeignClusterError(sequence uint64) error {
 	return d.refuse(fmt.Sprintf("has record %d of a journal, and the cluster at nats.cluster.routes does not. "+
 		"It is another cluster, or was restored from an older backup. "+
 		"`journald export --data %s -f FILE` saves this member's copy. "+
-		"To join that cluster anyway, start with an empty directory", sequence, d.join(unverifiedDir)))
+		"To join that cluster anyway, move this directory aside", sequence, d.join(unverifiedDir)))
 }

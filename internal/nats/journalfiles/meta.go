@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/minio/highwayhash"
 
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -19,6 +20,7 @@ import (
 // last saved). The index reveals records that are missing from the end of the
 // journal, which the remaining records can't.
 type streamInfo struct {
+	identity   identity.Journal
 	replicated bool
 	mayBeCut   bool   // see [natslog.HasRetention]
 	imported   uint64 // see [natslog.Log.Imported]
@@ -44,6 +46,7 @@ func readStreamInfo(dir string) (info streamInfo) {
 	if err != nil || json.Unmarshal(text, &config) != nil {
 		return info
 	}
+	info.identity = identity.Parse(config.Metadata[identity.Metadata])
 	info.replicated = config.Replicas > 1
 	info.mayBeCut = config.Metadata[natslog.RetentionMetadata] != ""
 	info.imported, _ = strconv.ParseUint(config.Metadata[natslog.ImportedMetadata], 10, 64)
@@ -55,6 +58,15 @@ func readStreamInfo(dir string) (info streamInfo) {
 		info.last = info.index.last
 	}
 	return info
+}
+
+// Identity returns that of the journal in a data directory, or "" if its files have none.
+func Identity(dataDir string) identity.Journal {
+	dir, err := findStream(dataDir)
+	if err != nil {
+		return ""
+	}
+	return readStreamInfo(dir).identity
 }
 
 // readState parses index.db. If the file is damaged, the result is zero.

@@ -19,6 +19,7 @@ type serverLogger struct {
 	onWarningOrError func(text string) // receives warnings and errors
 	hangsUp          func() bool       // reports whether all network clients are turned away for now
 	clients          *ClientRegistry   // logs refused clients itself; nil without identities
+	admission        Admission         // logs refused routes itself; may be nil
 }
 
 // natsServerLogMessage is the slog message of every line that nats-server logs.
@@ -55,7 +56,7 @@ func (l *serverLogger) Warnf(format string, v ...any) {
 func (l *serverLogger) Errorf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	handled := l.clients != nil && l.clients.recordRefusalFromServerLog(text)
-	if handled || strings.Contains(text, unknownAccountLogText) {
+	if handled || isRouteRefusal(text, l.admission) || strings.Contains(text, unknownAccountLogText) {
 		return
 	}
 	if l.hangsUp() && strings.Contains(text, server.ErrAuthentication.Error()) {

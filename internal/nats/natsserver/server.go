@@ -45,6 +45,9 @@ type Options struct {
 	DeniedSubjects []string // subjects that network clients may not publish to
 	Logger         *slog.Logger
 
+	// Admission judges the other servers of the cluster. If it is nil, all may join.
+	Admission Admission
+
 	// TLS encrypts the connections of network clients, if it is set.
 	TLS *tls.Config
 	// Clients authenticates network clients. If it is nil, anybody may connect,
@@ -204,6 +207,7 @@ func (s *Server) Start(ctx context.Context) error {
 		onWarningOrError: s.detectResourceShortage,
 		hangsUp:          func() bool { return s.auth != nil && !s.auth.admitsClients.Load() },
 		clients:          s.opts.Clients,
+		admission:        s.opts.Admission,
 	}
 	srv.SetLogger(logger, false, false) // neither debug nor trace messages
 	s.server = srv
@@ -299,6 +303,9 @@ func (s *Server) serverOptions(tags []string) *server.Options {
 		// fault TCP would wait out its backoff.
 		opts.Cluster.PingInterval = time.Second
 		opts.Cluster.MaxPingsOut = 3
+	}
+	if s.opts.Admission != nil {
+		guardRoutes(opts, s.opts.Admission)
 	}
 	return opts
 }

@@ -18,6 +18,7 @@ const observingWithin = 6 * observer.SaveInterval
 
 // Report has the parts of an [api.Status] that a [Sampler] knows.
 type Report struct {
+	Journal   api.Journal
 	Members   []api.Member
 	Active    string
 	Renewable string
@@ -104,7 +105,16 @@ func (s *Sampler) Report() Report {
 	s.reportRoom(&r, progress.Store)
 	s.reportReceivers(&r)
 	s.reportArchive(&r)
+	s.reportIdentity(&r)
 	return r
+}
+
+func (s *Sampler) reportIdentity(r *Report) {
+	id := s.opts.Identity
+	r.Journal = api.Journal{ID: id.ID(), Generation: id.Generation(), Identity: string(id)}
+	if s.opts.Concerns != nil {
+		r.Checks = append(s.opts.Concerns(), r.Checks...) // they are the causes of others
+	}
 }
 
 // checkCredentials names keys only. Anybody may read the text, and the errors
@@ -137,7 +147,7 @@ func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.
 	for _, m := range members {
 		if _, votes := voters[m.Name]; isCluster && !votes {
 			return api.Concern{Name: "members", Severity: api.Warning, Detail: m.Name +
-				" runs, but is no member of the cluster and keeps no copy; stop it, or start it with an empty data directory"}
+				" runs, but is no member of the cluster and keeps no copy; stop it, or move its data directory aside and restart it"}
 		}
 		if !m.Reachable {
 			away = append(away, m.Name)

@@ -23,6 +23,7 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/view"
@@ -63,6 +64,11 @@ type Options struct {
 
 	// Receivers returns the state of the receivers of notifications. It may be nil.
 	Receivers func(context.Context) []api.Receiver
+
+	Identity identity.Journal
+
+	// Concerns returns further checks that fail. It may be nil.
+	Concerns func() []api.Concern
 
 	// Archive returns the state of the archive. It may be nil.
 	Archive func(context.Context) *api.Archive

@@ -67,7 +67,7 @@ func runInstance(file string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	if os.Args[1] == "restore" {
-		_, err := node.Restore(ctx, c, backup.Restore{Announce: func(uint64, time.Time, time.Duration) {}})
+		_, err := node.Restore(ctx, c, &backup.Restore{Announce: func(uint64, time.Time, time.Duration) {}})
 		return err
 	}
 	n, err := node.Open(ctx, c)

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/node"
+)
+
+// promotionWait is the time in which a running instance has usually been promoted.
+const promotionWait = 5 * time.Second
+
+func (p *process) newPromote() *cobra.Command {
+	var file string
+	var force bool
+	c := &cobra.Command{
+		Use:   "promote",
+		Short: "Let a passive copy act, or give a journal its archive back",
+		Long: "Declare that the journal of this data directory is the true one. A passive copy then\n" +
+			"begins to act, and the journal owns the archive of the configuration. Objects that\n" +
+			"another journal has written there are set aside, and none is deleted.\n\n" +
+			"Run it on the machine of one instance, with that instance's configuration. If the\n" +
+			"instance is stopped, the promotion takes effect at its next start.\n\n" +
+			"The command refuses while the other journal runs, and if that has served from this\n" +
+			"archive, because its epochs would be assigned again.",
+		Example: "  journald promote --config journald.yaml",
+		Args:    cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			effective, err := config.Load(p.configSources(c, file))
+			if err != nil {
+				return fmt.Errorf("invalid configuration: %w", err)
+			}
+			return p.promote(c.Context(), &effective.Config, force)
+		},
+	}
+	addConfigFlags(c, &file)
+	c.Flags().BoolVar(&force, "force", false, "promote although the other journal runs or has served")
+	return c
+}
+
+func (p *process) promote(ctx context.Context, c *config.Config, force bool) error {
+	if dir, err := datadir.Read(c.Data); err != nil {
+		return usageError(err)
+	} else if !dir.HasJournal() {
+		return usageError(fmt.Errorf("%s has no journal: run this on the machine of an instance, with its --config and --data", c.Data))
+	}
+	last := datadir.ReadLastRun(c.Data)
+	if !force {
+		if err := p.checkPromotion(ctx, &c.Archive, last.Archive); err != nil {
+			return err
+		}
+	}
+	if isCopy := last.Place == "" && last.Archive != ""; isCopy {
+		lease := node.LongestLease(c)
+		fmt.Fprintf(p.err, "Waiting %s for the leases of the original.\n", lease)
+		sleep.For(ctx, lease)
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+
+	if err := datadir.RequestPromotion(c.Data); err != nil {
+		return usageError(err)
+	}
+	for start := time.Now(); time.Since(start) < promotionWait && sleep.For(ctx, promotionWait/50); {
+		if !datadir.IsPromotionRequested(c.Data) {
+			fmt.Fprintln(p.err, "Promoted: this journal acts, and owns its archive.")
+			return nil
+		}
+	}
+	fmt.Fprintln(p.err, "Requested: the journal is promoted when its instance starts. If that runs, its log has the outcome.")
+	return nil
+}
+
+// checkPromotion refuses to take the place of a journal that may be the true one.
+func (p *process) checkPromotion(ctx context.Context, archive *config.Archive, original string) error {
+	open, location := node.Opener(archive, p.env), backup.Absolute(archive.Location)
+	if m := open.FindLiving(ctx, original, location); m != nil {
+		return &exitError{code: exitConflict, err: fmt.Errorf("nothing was changed: %s, is alive and owns %s. "+
+			"If that is this journal, it needs no promotion. Otherwise stop it first", backup.Describe(m), m.Location)}
+	}
+	if location == "" {
+		return nil
+	}
+	a, err := open(location)
+	if err != nil {
+		return err
+	}
+	m, err := a.ReadMark(ctx)
+	if err == nil {
+		err = a.Create(ctx)
+	}
+	if err != nil {
+		return unreachableError(err)
+	}
+	if m.Sequence > 0 {
+		return &exitError{code: exitConflict, err: fmt.Errorf("nothing was changed: %s, has served from this archive until %s, "+
+			"up to record %d. If clients have used it, continue it with `journald restore` and a new data directory. "+
+			"If it was the mistake, add --force", backup.Describe(m), m.Renewed.Format(time.RFC3339), m.Sequence)}
+	}
+	return nil
+}

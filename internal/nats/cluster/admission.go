@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/nats/identity"
+)
+
+// The credentials of members without an identity.
+const (
+	empty   = "empty"
+	unnamed = "unnamed" // it has a journal of an earlier release, or runs one
+)
+
+const (
+	// refusalMemory is how long a refusal is reported. A refused server tries again each second.
+	refusalMemory = 5 * time.Second
+
+	refusalLogInterval = time.Minute
+)
+
+// admission keeps the servers of two journals apart. Otherwise the higher Raft term
+// would win, and the other side would drop its streams. It implements [natsserver.Admission].
+type admission struct {
+	credential string // set before the server starts
+	logger     *slog.Logger
+
+	mu                              sync.Mutex
+	stranger                        string
+	strangerAt, refusedAt, loggedAt time.Time
+}
+
+func (a *admission) Credential() string { return a.credential }
+
+// admits reports whether a member accepts a route from another.
+func admits(own, other string) bool {
+	switch {
+	case other == own, other == empty:
+		return true
+	case own == empty:
+		return other == unnamed // it joins the journal at its own routes, and not whichever calls first
+	case own == unnamed:
+		return identity.Parse(other).WasUpgraded()
+	}
+	return other == unnamed && identity.Parse(own).WasUpgraded()
+}
+
+func (a *admission) Admits(name, credential string) bool {
+	if isAdmitted := admits(a.credential, cmp.Or(credential, unnamed)); isAdmitted || a.credential == empty {
+		return isAdmitted
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.stranger, a.strangerAt = fmt.Sprintf("the server %.64q has %s", name, describe(credential)), time.Now()
+	if name == "" {
+		a.stranger = "a server runs an earlier release"
+	}
+	if time.Since(a.loggedAt) > refusalLogInterval {
+		a.loggedAt = time.Now()
+		a.logger.Warn("refusing a server of another journal", "reason", a.stranger, "own", describe(a.credential))
+	}
+	return false
+}
+
+func (a *admission) WasRefused() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.refusedAt = time.Now()
+}
+
+func describe(credential string) string {
+	if id := identity.Parse(credential); id != "" {
+		return id.Describe()
+	}
+	return "a journal of an earlier release"
+}
+
+// strangerRemedy destroys nothing, since a member can't tell which side is right.
+const strangerRemedy = "compare `journald status` of both sides, stop the one that is outdated, and move its data directory aside"
+
+// Stranger describes a server of another journal that tries to join now, or returns "".
+func (m *Member) Stranger() string {
+	a := m.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if time.Since(a.strangerAt) > refusalMemory {
+		return ""
+	}
+	return fmt.Sprintf("%s, and is refused because this member has %s; %s", a.stranger, describe(a.credential), strangerRemedy)
+}
+
+// whyAlone returns the refusal that keeps this member from its majority, or "".
+func (m *Member) whyAlone() string {
+	if stranger := m.Stranger(); stranger != "" {
+		return stranger
+	}
+	a := m.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	// An empty member refuses too, but opens a route itself within that time.
+	if time.Since(a.refusedAt) > refusalMemory || m.peers.lastPing() < awayAfter || m.peers.countHeard(m.meta().Peers) > 1 {
+		return ""
+	}
+	return fmt.Sprintf("they refuse this member, which has %s, so they have another journal or were restored; %s",
+		describe(a.credential), strangerRemedy)
+}
+
+// Rejoin is the error of a member that has learned its journal's identity. NATS
+// presents only the credential with which it was started, so the caller shuts the
+// member down, and starts one with [Options.Identity].
+type Rejoin struct{ Identity identity.Journal }
+
+func (r *Rejoin) Error() string { return "this member must join again for " + r.Identity.Describe() }
+
+// adoptIdentity ends the start of an empty member as soon as it hears of a journal.
+// Until then any cluster admits it, so it could carry Raft terms from one to another.
+func (m *Member) adoptIdentity() error {
+	if m.admission.credential != empty {
+		return nil
+	}
+	switch heard := m.peers.identities(); {
+	case len(heard) > 1:
+		return fmt.Errorf("%w: nats.cluster.routes lead to %s and to %s; %s",
+			datadir.ErrContradiction, heard[0].Describe(), heard[1].Describe(), strangerRemedy)
+	case len(heard) == 1 && !m.opts.Log.Importing:
+		return &Rejoin{heard[0]}
+	}
+	return nil
+}

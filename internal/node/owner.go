@@ -1,0 +1,93 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/archive/ledger"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/cluster"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/stream"
+	"github.com/leadership-journal/journald/replay/seal"
+)
+
+// newOwner returns an owner that still needs its log.
+func (n *Node) newOwner() *backup.Owner {
+	c := n.effective
+	return &backup.Owner{
+		Archive: n.segments, Location: backup.Absolute(c.Archive.Location), Open: Opener(&c.Archive, n.config.Environment),
+		Interval: time.Duration(c.Archive.Interval), DataDir: c.Data, Instance: c.Instance, Logger: n.logger,
+		Key: func() (*seal.Key, error) {
+			key, err := ledger.LoadKey(c.SealKey(), c.Instance)
+			if err != nil {
+				return nil, misconfigured(err)
+			}
+			return key, nil
+		},
+	}
+}
+
+// admit refuses an outdated journal, and finds out whether it is a passive copy. A
+// member waits instead of exiting, since a promotion needs its cluster's majority.
+func (n *Node) admit(ctx context.Context) error {
+	_, isMember := n.Log.Server().(*cluster.Member)
+	n.owner.Log = n.Log
+	err := n.owner.Admit(ctx, isMember, n.startup.WaitFor)
+
+	// A client that folds the records itself could follow neither a cut nor a restore.
+	if err == nil && n.segments != nil && (n.effective.NATS.Embedded || n.effective.Retention.IsOn()) {
+		ctx, cancel := context.WithTimeout(ctx, openTimeout)
+		defer cancel()
+		err = n.Log.RedirectAllClients(ctx)
+	}
+	if err != nil {
+		return unreachable(err)
+	}
+	return nil
+}
+
+// ownArchive gives the log no record of another journal.
+type ownArchive struct {
+	*segment.Archive
+	owner *backup.Owner
+}
+
+func (a ownArchive) Each(ctx context.Context, from, to uint64, subjects []string, fn func([]journal.Record) error) error {
+	if err := a.owner.Foreign(); err != nil {
+		return err
+	}
+	return a.Archive.Each(ctx, from, to, subjects, fn)
+}
+
+// originalsLease keeps the instances of a passive copy on standby. Only an active one
+// writes to targets, Services and receivers.
+type originalsLease struct {
+	*stream.Lease
+	owner *backup.Owner
+}
+
+func (l originalsLease) Acquire(ctx context.Context) (context.Context, error) {
+	for l.owner.Passive() != nil {
+		if !sleep.For(ctx, 100*time.Millisecond) {
+			return nil, context.Cause(ctx)
+		}
+	}
+	return l.Lease.Acquire(ctx)
+}
+
+// identityConcerns names a passive copy, and a server of another journal at the routes.
+func (n *Node) identityConcerns() (concerns []api.Concern) {
+	if err := n.owner.Passive(); err != nil {
+		concerns = append(concerns, api.Concern{Name: "passive", Severity: api.Critical, Detail: err.Error()})
+	}
+	if member, ok := n.Log.Server().(*cluster.Member); ok {
+		if stranger := member.Stranger(); stranger != "" {
+			concerns = append(concerns, api.Concern{Name: "routes", Severity: api.Warning, Detail: stranger})
+		}
+	}
+	return concerns
+}
