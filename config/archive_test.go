@@ -18,6 +18,8 @@ func TestArchiveProblems(t *testing.T) {
 		"archive: {location: a, interval: 2m}":                               "between 100ms and 30s",
 		"archive: {location: data/archive}":                                  "in the data directory",
 		`archive: {location: "https://s3.example.org/b"}`:                    "neither a directory",
+		`archive: {location: "s3:/backups/b"}`:                               "neither a directory",
+		`archive: {location: "S3//backups"}`:                                 "neither a directory",
 		`archive: {location: "s3://host:9000/b"}`:                            "archive.endpoint names the server",
 		"archive: {location: bucket, region: eu}":                            "for such a store",
 		`archive: {location: "s3://b", credentials: f, cloudIdentity: true}`: "set only one",

@@ -131,7 +131,8 @@ nats:
 #   region: ""                  # default: AWS_REGION, or the store is asked
 #   ca: ""                      # PEM file that verifies the store
 #   credentials: ""             # a file like ~/.aws/credentials; default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
-#   cloudIdentity: false        # ask the cloud's metadata or token service for credentials
+#   kmsKey: ""                  # key for SSE-KMS, if the bucket's policy demands one
+#   cloudIdentity: false        # ask AWS's metadata or token service for credentials
 
 # Keeps older records only in the archive. It can't be switched off again, so read docs/backup.md first.
 # retention:

@@ -98,7 +98,21 @@ func (s *Server) parseExportOptions(
 			fmt.Sprintf("is the record that continues a copy: seq:1 to seq:%d", opts.Last+1))
 	}
 	opts.From = from.Sequence
-	return opts, nil
+	err = s.skipLost(ctx, &opts)
+	return opts, err
+}
+
+func (s *Server) skipLost(ctx context.Context, opts *export.Options) (err error) {
+	if s.opts.Lost == nil {
+		return nil
+	}
+	if opts.Lost, err = s.opts.Lost(ctx); err != nil {
+		return fmt.Errorf("%w: %w", journal.ErrArchive, err)
+	}
+	if lost := opts.Lost; lost != nil && (opts.Last <= lost.Size() || (opts.From > 1 && opts.From-1 <= lost.Size())) {
+		return api.ErrLost
+	}
+	return nil
 }
 
 // lastSequenceAt returns the sequence of the last record at or before a
@@ -150,7 +164,7 @@ func (s *Server) export(ctx context.Context, out *export.Writer) error {
 		return out.Close()
 	}
 
-	err := s.service.Follow(ctx, 1, func(batch []journal.Record) error {
+	err := s.service.Follow(ctx, out.Next(), func(batch []journal.Record) error {
 		if err := out.Write(batch); err != nil {
 			return err
 		}

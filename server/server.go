@@ -106,6 +106,10 @@ type Options struct {
 	// beside localhost and addresses.
 	Hosts []string
 
+	// Lost returns the tree of the records that are gone for good, or nil. An export
+	// begins after them. It is optional.
+	Lost func(context.Context) (*seal.Tree, error)
+
 	// ReadOnly returns the reason for which events and heartbeats are refused, or nil.
 	// It is optional.
 	ReadOnly func() error

@@ -68,7 +68,7 @@ func readKey(file string) (*seal.Key, error) {
 	key, err := seal.ParseKey(string(text))
 	if err != nil {
 		return nil, fmt.Errorf("%w; restore it from a backup, "+
-			"or remove it and a new one is made, which auditors have to be told of",
+			"or move it aside and a new one is made, which auditors have to be told of",
 			err)
 	}
 	return key, nil

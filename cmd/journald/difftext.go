@@ -80,7 +80,7 @@ func nextStepText(r *api.DiffRow, now time.Time) string {
 	case r.Reason == compare.Ahead:
 		return "journald does not overwrite it. " +
 			"It was written by another journal, or by this one before a backup was restored. " +
-			"When you know the cause, remove the sequence from the target."
+			"If that journal is the right one, stop this one. Otherwise stop that one, and remove the sequence from the target."
 	case r.Kind == api.BuiltIn:
 		return "It is written at the next change of the component, or at the next takeover."
 	case writeDue && (push.Error == "" || push.Attempts == 0):

@@ -111,7 +111,7 @@ func exitCode(ctx context.Context, err error) int {
 	if _, ok := errors.AsType[config.Problems](err); ok {
 		return exitUsage
 	}
-	if errors.Is(err, export.ErrDamaged) {
+	if errors.Is(err, export.ErrDamaged) || errors.Is(err, export.ErrPruned) {
 		return exitNegative
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

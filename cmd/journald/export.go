@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 )
 
@@ -28,6 +29,8 @@ type exportCommand struct {
 	to      whenFlag
 	redact  string
 	dataDir string // if set, a stopped server's files are read directly
+	archive string // has the records that were cut from those files
+	first   uint64 // above 1 if older records are lost
 }
 
 func newExport(r *remote) *cobra.Command {
@@ -71,6 +74,7 @@ func newExport(r *remote) *cobra.Command {
 		"address: replace addresses by address-1, address-2, ..., except in names")
 	c.Flags().StringVar(&e.dataDir, "data", "",
 		"read the data `DIRECTORY` of a stopped server, also a damaged one")
+	c.Flags().StringVar(&e.archive, "archive", "", "with --data and retention: `LOCATION` of the archive (default the one last used)")
 	completeFlag(c, "redact", cobra.FixedCompletions([]string{"address"}, noFileCompletion))
 	return c
 }
@@ -88,9 +92,20 @@ func (e *exportCommand) query() url.Values {
 func (e *exportCommand) runToOutput(ctx context.Context) error {
 	last, err := e.download(ctx, e.query(), nil, e.out, notResumable)
 	if err == nil {
-		fmt.Fprintf(e.err, "Exported: %s.\n", recordsUpTo(last))
+		fmt.Fprintf(e.err, "Exported: %s.\n", e.exported(last, 0))
 	}
 	return err
+}
+
+// exported describes the records of a file, of which some may be damaged.
+func (e *exportCommand) exported(last, damaged uint64) string {
+	switch {
+	case e.first > 1:
+		return fmt.Sprintf("the records %d to %d (the older ones are lost)", e.first, last)
+	case last > journal.MinRestored:
+		return recordsUpTo(last)
+	}
+	return plural(last-damaged, "record")
 }
 
 // download streams the export that query selects to out, and returns the
@@ -121,6 +136,7 @@ func (e *exportCommand) download(
 
 	bar := e.newProgress("export", r.Last)
 	err := r.Check(ctx, bar.update)
+	e.first = r.First()
 	return r.Last(), bar.finish(ctx, e.explainExportError(ctx, err, bar.done), resumeCommand)
 }
 
@@ -151,7 +167,7 @@ func (e *exportCommand) runToFile(ctx context.Context) (err error) {
 	if err := os.Rename(partial, e.file); err != nil {
 		return fmt.Errorf("rename the exported file: %w", err)
 	}
-	fmt.Fprintf(e.err, "Exported: %s to %s.\n", recordsUpTo(last), e.file)
+	fmt.Fprintf(e.err, "Exported: %s to %s.\n", e.exported(last, 0), e.file)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,9 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/replay/export"
 )
@@ -55,7 +59,7 @@ func (e *exportCommand) runFromData(ctx context.Context) error {
 		lost += span.Last - span.First + 1
 	}
 
-	fmt.Fprintf(e.err, "Exported: %s%s.\n", plural(files.Last()-lost, "record"), destination)
+	fmt.Fprintf(e.err, "Exported: %s%s.\n", e.exported(files.Last(), lost), destination)
 	if lost == 0 {
 		return nil
 	}
@@ -81,9 +85,40 @@ func (e *exportCommand) writeNewFile(ctx context.Context, files *journalfiles.Fi
 func (e *exportCommand) writeRecords(
 	ctx context.Context, files *journalfiles.Files, out io.Writer,
 ) error {
-	w := export.NewWriter(out, export.Options{Last: files.Last(), Redact: e.redact != ""})
-	if err := files.Each(ctx, 1, w.Write); err != nil {
+	w, err := e.writeArchived(ctx, files.LastCut(), out, export.Options{Last: files.Last(), Redact: e.redact != ""})
+	if err == nil {
+		err = files.Each(ctx, w.Next(), w.Write)
+	}
+	if err != nil {
 		return err
 	}
 	return w.Close()
+}
+
+// writeArchived begins an export with the records up to cut, which retention has moved to the archive.
+func (e *exportCommand) writeArchived(ctx context.Context, cut uint64, out io.Writer, options export.Options) (*export.Writer, error) {
+	if cut == 0 {
+		return export.NewWriter(out, options), nil
+	}
+	location := cmp.Or(e.archive, datadir.ReadLastRun(e.dataDir).Archive)
+	if location == "" {
+		return nil, usageError(fmt.Errorf("the records up to %d are only in the archive: name its location with --archive", cut))
+	}
+	a, err := segment.Open(ctx, location, blob.S3Options{Environment: e.env})
+	if err != nil {
+		return nil, openArchiveError(err)
+	}
+	mark, err := a.ReadMark(ctx)
+	if err != nil {
+		return nil, unreachableError(err)
+	}
+	if own := journalfiles.Identity(e.dataDir); own != "" && mark.Journal != "" && mark.Journal.ID() != own.ID() {
+		return nil, usageError(fmt.Errorf("%s is the archive of %s, and %s has %s", location, mark.Journal.Describe(), e.dataDir, own.Describe()))
+	}
+	if options.Lost, err = a.LostTree(ctx, cut); err != nil {
+		return nil, err
+	}
+	w := export.NewWriter(out, options)
+	e.first = w.Next()
+	return w, a.Check(ctx, w.Next(), cut, w.Write)
 }

@@ -152,6 +152,9 @@ func (v *verifyCommand) readJournal(
 		End:     func() []verify.Claim { return v.endClaims(reader.End()) },
 	})
 	progress.clear()
+	if errors.Is(err, export.ErrPruned) {
+		summary, err = v.checkPastLoss(ctx, reader, claims)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return summary, progress.finish(ctx, err, notResumable)
@@ -159,9 +162,6 @@ func (v *verifyCommand) readJournal(
 		// A broken stream from a server is not yet evidence of a damaged
 		// journal.
 		return summary, v.explainInterruption(ctx, err, summary.Last)
-	case v.isAcceptedLoss(err):
-		err = v.checkPastLoss(ctx, &summary)
-		return summary, err
 	case errors.Is(err, blob.ErrCold):
 		return summary, unreachableError(err)
 	case errors.Is(err, export.ErrDamaged):

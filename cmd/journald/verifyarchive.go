@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+
+	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
@@ -12,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/replay/verify"
 )
 
@@ -39,30 +43,44 @@ func (v *verifyCommand) archivedClaims(ctx context.Context) (claims []verify.Cla
 	return claims, nil
 }
 
-// isAcceptedLoss reports whether damage is no violation. Whoever can write to the
-// archive can accept a loss, so that counts for nothing against an auditor's evidence.
-func (v *verifyCommand) isAcceptedLoss(err error) bool {
-	d, ok := errors.AsType[*segment.Damage](err)
-	hasEvidence := v.checkpoint != "" || len(v.checkpoints.keys) > 0 || v.authors != nil
-	return ok && v.archive != nil && d.Sequence <= v.archive.AcceptedLoss() && !hasEvidence
-}
-
-// checkPastLoss checks the objects after the accepted loss, and that a restore gets a view.
-func (v *verifyCommand) checkPastLoss(ctx context.Context, summary *verify.Summary) error {
-	lost := v.archive.AcceptedLoss()
+// checkPastLoss compares the records after an accepted loss with the Merkle roots of
+// the claims. For an archive it also checks that a restore gets its view.
+func (v *verifyCommand) checkPastLoss(ctx context.Context, reader *export.Reader, claims []verify.Claim) (s verify.Summary, _ error) {
+	manifest, err := reader.Manifest(ctx)
+	if err != nil {
+		return s, err
+	}
+	tree := manifest.Tree()
 	fmt.Fprintf(v.err, "The history up to record %d is not known, and its loss was accepted. "+
-		"Later records are checked for a restore, but their decisions are not.\n", lost)
-	err := v.archive.Check(ctx, lost+1, v.archive.Last(), func(batch []journal.Record) error {
-		summary.Records, summary.Last = summary.Records+uint64(len(batch)), batch[len(batch)-1].Sequence
+		"The hashes of later records are checked, but their decisions are not.\n", tree.Size())
+	// Whoever can write to the archive can accept a loss, so that counts for nothing against an auditor's evidence.
+	if v.checkpoint != "" || len(v.checkpoints.keys) > 0 || v.authors != nil {
+		v.violations.add(verify.Violation{Sequence: 1, Rule: ruleFile, Detail: fmt.Sprintf("the records up to %d are missing", tree.Size())})
+	}
+
+	claims = slices.DeleteFunc(claims, func(c verify.Claim) bool { return c.Root == tlog.Hash{} })
+	err = reader.Each(ctx, manifest.First(), func(batch []journal.Record) error {
+		for i := range batch {
+			tree.AppendRecord(&batch[i])
+			v.compareRoot(tree, claims)
+			s.Records, s.Last, s.Until = s.Records+1, batch[i].Sequence, batch[i].Time
+		}
 		return nil
 	})
-	if err == nil {
+	if err != nil {
+		return s, err
+	}
+	v.compareRoot(tree, v.endClaims(reader.End()))
+	if v.archive != nil {
 		_, err = v.archive.View(ctx, slog.New(slog.NewTextHandler(v.err, nil)))
 	}
-	if errors.Is(err, export.ErrDamaged) {
-		v.violations.add(damageViolation(err, summary.Last))
-	} else if err != nil {
-		return unreachableError(err)
+	return s, err
+}
+
+func (v *verifyCommand) compareRoot(tree *seal.Tree, claims []verify.Claim) {
+	for _, c := range claims {
+		if c.Sequence == tree.Size() && c.Root != (tlog.Hash{}) && c.Root != tree.Root() {
+			v.violations.add(verify.Violation{Sequence: c.Sequence, Rule: verify.Hash, Detail: c.By + " has another root than the records"})
+		}
 	}
-	return nil
 }

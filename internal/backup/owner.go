@@ -83,8 +83,8 @@ func (o *Owner) verify(ctx context.Context) (*segment.Mark, error) {
 	if isSame, err := o.isSameJournal(ctx, m); err != nil {
 		return nil, err
 	} else if isSame {
-		return nil, fmt.Errorf("%w: its archive has records up to %d of %s, that this copy lacks, so it would assign epochs again. "+
-			"If that one runs, leave this one stopped. If it is lost, run `journald restore` with a new data directory. "+
+		return nil, fmt.Errorf("%w: its archive continues up to record %d for %s, and this copy would assign epochs again. "+
+			"Check archive.location. If that one runs, leave this one stopped. If it is lost, run `journald restore` with a new data directory. "+
 			"If it was a mistake and this one is right, stop it and run `journald promote` here",
 			errOutdated, max(o.Archive.Last(), m.Sequence), Describe(m))
 	}
@@ -124,10 +124,10 @@ func (o *Owner) continues(ctx context.Context, m *segment.Mark) (bool, error) {
 	return o.agrees(ctx, o.Archive.Last(), isOwn)
 }
 
-// isSameJournal reports whether the archive is of this journal, or of a later generation.
+// isSameJournal reports whether the archive is of this journal, in any generation.
 func (o *Owner) isSameJournal(ctx context.Context, m *segment.Mark) (bool, error) {
-	if own := o.identity(); m.Journal.ID() == own.ID() {
-		return m.Journal.Generation() >= own.Generation(), nil
+	if m.Journal.ID() == o.identity().ID() {
+		return true, nil
 	}
 	// An import, and the restore of a backup without a mark, have a new id.
 	first := o.Log.LastCut() + 1

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -129,6 +130,9 @@ func (r *Restore) Run(ctx context.Context) (_ uint64, err error) {
 		return 0, err
 	}
 	w, v, err := r.readBackup(ctx)
+	for attempt := 1; r.IsDrill && errors.Is(err, fs.ErrNotExist) && attempt < 5; attempt++ {
+		w, v, err = r.readBackup(ctx) // the owner has replaced a tail since the listing
+	}
 	if err != nil {
 		return 0, err
 	}

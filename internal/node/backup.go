@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -25,6 +26,10 @@ func (a archived) LastCut() uint64 { return a.log.LastCut() }
 func (a archived) AskLastCut(ctx context.Context) (uint64, error) {
 	_, err := a.log.Info(ctx)
 	return a.log.LastCut(), err
+}
+
+func (a archived) lostTree(ctx context.Context) (*seal.Tree, error) {
+	return a.LostTree(ctx, a.LastCut())
 }
 
 // S3Options returns the way to the store of a configured archive.

@@ -369,6 +369,9 @@ func (n *Node) newServer(
 	if member, ok := n.Log.Server().(*cluster.Member); ok {
 		options.Cluster = member
 	}
+	if n.segments != nil {
+		options.Lost = archived{n.segments, n.Log}.lostTree
+	}
 	if n.config.Sources.File != "" {
 		options.Reload = n.reload
 	}

@@ -31,8 +31,9 @@ type integrityChecker struct {
 }
 
 func newChecker(m Manifest, checksumsOnly bool) *integrityChecker {
-	c := &integrityChecker{manifest: m, checksumsOnly: checksumsOnly && m.hasChecksums(), digest: sha256.New()}
-	c.merkleTree = seal.NewTree(func(t seal.Tile) { c.hashLineBuffer = appendMerkleTile(c.hashLineBuffer, t) })
+	c := &integrityChecker{manifest: m, checksumsOnly: checksumsOnly && m.hasChecksums() && m.lost == 0, digest: sha256.New()}
+	c.lastSequence = m.lost
+	c.merkleTree = m.tree(func(t seal.Tile) { c.hashLineBuffer = appendMerkleTile(c.hashLineBuffer, t) })
 	c.digest.Write(m.append(nil))
 	return c
 }
@@ -85,7 +86,7 @@ func (c *integrityChecker) checkBlock(b *block) (*Trailer, *Fault) {
 	if c.mayHaveGaps() && len(b.records) > 0 {
 		// A block begins a tile, so only a gap may follow one that has ended early.
 		first := &b.records[0]
-		if !first.Follows(c.lastSequence) || first.Sequence%seal.TileWidth != 1 {
+		if !first.Follows(c.lastSequence) || (first.Sequence%seal.TileWidth != 1 && first.Sequence != c.manifest.First()) {
 			return nil, b.faultAt(0, fmt.Sprintf("record %d can't follow the hashes after record %d", first.Sequence, c.lastSequence))
 		}
 		c.skipTo(first.Sequence - 1)
@@ -183,7 +184,8 @@ func (b *block) compareLine(start int, expected []byte) *Fault {
 			return b.faultAt(start+matched, "wrong checksum: this line or one before it was changed")
 		case bytes.HasPrefix(expected, []byte(leafTilePrefix)), bytes.HasPrefix(expected, []byte(tailPrefix)):
 			equalBytes := commonPrefixLength(decodeHashes(found[valueStart:]), decodeHashes(expected[valueStart:]))
-			if record := equalBytes / tlog.HashSize; record < len(b.records) {
+			lost := int((b.firstSequence - 1) % seal.TileWidth) // of the first tile in a pruned file
+			if record := equalBytes/tlog.HashSize - lost; 0 <= record && record < len(b.records) {
 				return b.leafHashMismatch(record)
 			}
 		}
@@ -230,7 +232,7 @@ func (c *integrityChecker) checkLastLine(b *block, start int) (*Trailer, *Fault)
 	}
 
 	s := &scanner{text: found}
-	e := s.readLastLine(c.manifest.Last, root)
+	e := s.readLastLine(c.manifest, root)
 	if s.problem != "" {
 		return nil, b.faultAt(start+s.pos, s.problem)
 	}

@@ -36,7 +36,6 @@ import (
 // The beginnings of lines, and the fixed text within them.
 const (
 	versionPrefix  = `{"journald":"export/v`
-	firstField     = `","first":1,"last":`
 	recordStart    = `{"s` // no other kind of line starts with this
 	recordPrefix   = recordStart + `equence":`
 	tilePrefix     = `{"tile":`
@@ -69,6 +68,9 @@ type Manifest struct {
 	Version  uint64 // version of the format, from 1
 	Last     uint64 // sequence of the last record
 	Redacted bool   // addresses were replaced
+
+	lost uint64 // see prunedVersion
+	edge string
 }
 
 // hasChecksums reports whether a checksum follows each block of 256 records.
@@ -77,7 +79,7 @@ func (m Manifest) hasChecksums() bool { return m.Version > 1 }
 // append appends the line of the manifest.
 func (m Manifest) append(b []byte) []byte {
 	b = strconv.AppendUint(append(b, versionPrefix...), m.Version, 10)
-	b = strconv.AppendUint(append(b, firstField...), m.Last, 10)
+	b = m.appendRange(b)
 	if m.Redacted {
 		b = append(b, `,"redacted":["address"]`...)
 	}
@@ -96,15 +98,14 @@ func (s *scanner) readManifest() (m Manifest) {
 
 	start := s.pos
 	m.Version = s.readNumber()
-	if s.problem == "" && (m.Version < 1 || m.Version > restoredVersion) {
+	if s.problem == "" && (m.Version < 1 || m.Version > prunedVersion) {
 		s.pos = start
 		s.fail(fmt.Sprintf("the file is of version %d of the format, "+
 			"and this journald reads versions 1 to %d: "+
-			"read it with the journald that wrote it, or a later one", m.Version, restoredVersion))
+			"read it with the journald that wrote it, or a later one", m.Version, prunedVersion))
 	}
 
-	s.expect(firstField)
-	m.Last = s.readNumber()
+	s.readRange(&m)
 	m.Redacted = s.accept(`,"redacted":["address"]`)
 	s.expect("}\n")
 	return m
@@ -333,10 +334,10 @@ func appendQuoted(b []byte, text string) []byte {
 
 // readLastLine reads the last line of a file with this number of records. The
 // root is nil if the caller has not computed it.
-func (s *scanner) readLastLine(last uint64, root *tlog.Hash) (e Trailer) {
+func (s *scanner) readLastLine(m Manifest, root *tlog.Hash) (e Trailer) {
 	// Everything before the root hash follows from the number of records.
 	// Encode a line with a zero root to obtain that prefix.
-	e.Last = last
+	e.Last = m.Last
 	prefix, _, _ := strings.Cut(string(e.append(nil)), e.Root.String())
 	s.expect(prefix)
 
@@ -348,7 +349,11 @@ func (s *scanner) readLastLine(last uint64, root *tlog.Hash) (e Trailer) {
 	}
 
 	s.expect(`,"viewHash":"`)
-	e.ViewHash = s.readViewHash()
+	if m.lost == 0 {
+		e.ViewHash = s.readViewHash()
+	} else {
+		s.expect(`"`)
+	}
 	if s.accept(`,"checkpoint":"`) {
 		e.Checkpoint = s.readEscapedString()
 		s.expect(`,"key":"`)

@@ -63,7 +63,7 @@ func ReadPartial(name string, in io.Reader) (PartialFile, error) {
 			Problem: line.problem,
 		}
 	}
-	if m.Version != versionFor(m.Last) {
+	if m.Version != versionFor(m.Last) && m.lost == 0 {
 		return PartialFile{}, ErrNotResumable
 	}
 

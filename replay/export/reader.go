@@ -33,8 +33,9 @@ type Reader struct {
 	name string
 	open func(context.Context) (io.ReadCloser, error)
 
-	lastSequence atomic.Uint64
-	lastLine     atomic.Pointer[Trailer]
+	firstSequence atomic.Uint64
+	lastSequence  atomic.Uint64
+	lastLine      atomic.Pointer[Trailer]
 }
 
 var _ replay.Source = (*Reader)(nil)
@@ -49,13 +50,16 @@ func NewReader(name string, open func(context.Context) (io.ReadCloser, error)) *
 // if that has not been read yet.
 func (r *Reader) Last() uint64 { return r.lastSequence.Load() }
 
+// First is like [Reader.Last], for [Manifest.First].
+func (r *Reader) First() uint64 { return r.firstSequence.Load() }
+
 // End returns the file's last line, or nil until the file was read to its end
 // without an error.
 func (r *Reader) End() *Trailer { return r.lastLine.Load() }
 
 // Each implements [replay.Source]. It also checks the records before from.
 func (r *Reader) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	return r.read(ctx, readMode{}, skipRecordsBefore(from, fn))
+	return r.read(ctx, readMode{from: from}, skipRecordsBefore(from, fn))
 }
 
 // EachFast is a faster [Reader.Each] that checks the checksums, but no hashes.
@@ -65,7 +69,7 @@ func (r *Reader) Each(ctx context.Context, from uint64, fn func([]journal.Record
 // The records have no Leaf. After fn has returned, the batch and the Raw of its
 // records are overwritten. Their events stay valid.
 func (r *Reader) EachFast(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	return r.read(ctx, readMode{reuseBlocks: true, checksumsOnly: true}, skipRecordsBefore(from, fn))
+	return r.read(ctx, readMode{from: from, reuseBlocks: true, checksumsOnly: true}, skipRecordsBefore(from, fn))
 }
 
 // skipRecordsBefore wraps fn so that it receives no records before sequence
@@ -85,7 +89,7 @@ func skipRecordsBefore(from uint64, fn func([]journal.Record) error) func([]jour
 // Check verifies the whole file. It calls step with the sequence up to which
 // the file was verified.
 func (r *Reader) Check(ctx context.Context, step func(sequence uint64)) error {
-	return r.read(ctx, readMode{reuseBlocks: true}, func(records []journal.Record) error {
+	return r.read(ctx, readMode{from: math.MaxUint64, reuseBlocks: true}, func(records []journal.Record) error {
 		if len(records) > 0 {
 			step(records[len(records)-1].Sequence)
 		}
@@ -101,8 +105,9 @@ const (
 
 // readMode selects how a file is read.
 type readMode struct {
-	reuseBlocks   bool // overwrite a block once fn has returned
-	checksumsOnly bool // verify the checksums, but no hashes
+	from          uint64 // the first record that the caller needs
+	reuseBlocks   bool   // overwrite a block once fn has returned
+	checksumsOnly bool   // verify the checksums, but no hashes
 }
 
 // read verifies each block and passes its records to fn.
@@ -140,6 +145,9 @@ func (r *Reader) readFile(
 	manifest, source, err := r.readHeader(in)
 	if err != nil {
 		return err
+	}
+	if max(mode.from, 1) < manifest.First() {
+		return r.prunedError(manifest)
 	}
 
 	if mode.reuseBlocks {
@@ -206,6 +214,7 @@ func (r *Reader) readHeader(in io.Reader) (Manifest, *blockReader, error) {
 		return manifest, nil, r.withFileName(b.faultAt(line.pos, line.problem))
 	}
 
+	r.firstSequence.Store(manifest.First())
 	r.lastSequence.Store(manifest.Last)
 	return manifest, source, nil
 }

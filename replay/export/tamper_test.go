@@ -158,7 +158,7 @@ func damageCases() []damageCase {
 		{"a number of records edited", replace(1, `"last":600`, `"last":601`), 606, 0, "expected record 601 of 601"},
 		{"fewer records declared", replace(1, `"last":600`, `"last":599`), 605, 600, `expected tail":599`},
 		{"redaction declared", replace(1, `"last":600`, `"last":600,"redacted":["address"]`), 608, 0, "wrong digest"},
-		{"another version", replace(1, `export/v2`, `export/v4`), 1, 0, "the file is of version 4 of the format, and this journald reads versions 1 to 3"},
+		{"another version", replace(1, `export/v2`, `export/v5`), 1, 0, "the file is of version 5 of the format, and this journald reads versions 1 to 4"},
 		{"the tail cut", func(l []string) []string { return l[:400] }, 0, 0, "the file ends here: expected record 398 of 600"},
 		{"the end cut", func(l []string) []string { return l[:607] }, 0, 0, "the file ends here"},
 		{"cut within a record", func(l []string) []string { return append(l[:99:99], l[99][:50]) }, 100, 99, "the file ends here: incomplete record"},

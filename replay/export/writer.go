@@ -22,6 +22,10 @@ type Options struct {
 	// a Key. CheckpointKey is the public key of its signer.
 	Checkpoint, CheckpointKey string
 
+	// Lost is the tree of the oldest records, if they are gone. The file begins after
+	// them, and Last must be a later one.
+	Lost *seal.Tree
+
 	// From resumes an interrupted export: the output starts right after the
 	// line of record From-1. The writer still needs all earlier records,
 	// for their hashes. Both 0 and 1 write the whole file.
@@ -57,6 +61,9 @@ type Writer struct {
 // NewWriter returns a Writer for out. It does not write anything yet.
 func NewWriter(out io.Writer, o Options) *Writer {
 	manifest := Manifest{Version: versionFor(o.Last), Last: o.Last, Redacted: o.Redact}
+	if o.Lost != nil {
+		manifest.Version, manifest.lost, manifest.edge = prunedVersion, o.Lost.Size(), string(o.Lost.Edge())
+	}
 	w := &Writer{
 		output:              out,
 		options:             o,
@@ -75,6 +82,9 @@ func NewWriter(out io.Writer, o Options) *Writer {
 	}
 	return w
 }
+
+// Next returns the sequence from which Write needs the records.
+func (w *Writer) Next() uint64 { return w.checker.lastSequence + 1 }
 
 // Done reports whether all records were written. [Writer.Close] completes the
 // file.
@@ -99,7 +109,8 @@ func (w *Writer) Write(records []journal.Record) error {
 // addRecord appends the line of a record and the lines that must follow it.
 func (w *Writer) addRecord(r *journal.Record) {
 	if r.Sequence != w.checker.lastSequence+1 {
-		w.unflushedLines = append(w.unflushedLines, w.checker.addLeafHashes(w.lineChecksum, true)...)
+		hasRecords := w.checker.lastSequence >= w.checker.manifest.First()
+		w.unflushedLines = append(w.unflushedLines, w.checker.addLeafHashes(w.lineChecksum, hasRecords)...)
 		w.lineChecksum = 0
 		w.checker.skipTo(r.Sequence - 1)
 	}
@@ -167,11 +178,14 @@ func (w *Writer) Close() error {
 		return fmt.Errorf("export: the records ended with %d, before %d", last, w.options.Last)
 	}
 
-	end := Trailer{Last: last, Root: w.checker.merkleTree.Root(), ViewHash: w.view.Hash()}
+	end := Trailer{Last: last, Root: w.checker.merkleTree.Root()}
+	if w.options.Lost == nil {
+		end.ViewHash = w.view.Hash()
+	}
 	end.Checkpoint, end.Key = w.options.Checkpoint, w.options.CheckpointKey
 	if w.options.Key != nil && last > 0 {
 		checkpoint := seal.Checkpoint{Size: last, Root: end.Root, View: end.ViewHash}
-		if w.unredactedView != w.view {
+		if w.unredactedView != w.view && w.options.Lost == nil {
 			checkpoint.View = w.unredactedView.Hash()
 		}
 		signed, err := w.options.Key.Sign(checkpoint)

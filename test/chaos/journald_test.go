@@ -157,7 +157,7 @@ func (j *journald) config(h *host, members []*host) string {
 	}
 
 	if j.archive {
-		text += fmt.Sprintf("archive: {location: %s}\n", j.path("archive"))
+		text += fmt.Sprintf("archive: {location: %s, interval: 2s}\n", j.path("archive"))
 	}
 	if j.retention {
 		text += "retention: {keep: 10m}\n"

@@ -58,8 +58,23 @@ func (a *Archive) Scrub(ctx context.Context, number int) error {
 }
 
 // TreeAt returns the tree up to a sequence. It needs only the object with that one.
-func (a *Archive) TreeAt(ctx context.Context, size uint64) (t *seal.Tree, err error) {
-	err = a.with(ctx, size, func(o object, h *header) error {
+func (a *Archive) TreeAt(ctx context.Context, size uint64) (*seal.Tree, error) {
+	return a.treeIn(ctx, size, size)
+}
+
+// LostTree returns the tree up to the accepted loss, but at most up to cut. It needs
+// only the object after that. Without such a loss it returns nil.
+func (a *Archive) LostTree(ctx context.Context, cut uint64) (*seal.Tree, error) {
+	lost := min(a.AcceptedLoss(), cut)
+	if lost == 0 {
+		return nil, nil
+	}
+	return a.treeIn(ctx, lost+1, lost)
+}
+
+// treeIn returns the tree of a size from the object with a sequence.
+func (a *Archive) treeIn(ctx context.Context, sequence, size uint64) (t *seal.Tree, err error) {
+	err = a.with(ctx, sequence, func(o object, h *header) error {
 		if t, err = seal.Resume(o.after, h.Edge, nil); err != nil {
 			return o.damaged(err)
 		}
@@ -84,11 +99,14 @@ func (a *Archive) Export(ctx context.Context, out io.Writer) error {
 		options = export.Options{Last: o.last, Checkpoint: h.Checkpoint, CheckpointKey: h.Key}
 		return nil
 	})
+	if err == nil {
+		options.Lost, err = a.LostTree(ctx, options.Last-1)
+	}
 	if err != nil {
 		return err
 	}
 	w := export.NewWriter(out, options)
-	if err := a.Check(ctx, 1, options.Last, w.Write); err != nil {
+	if err := a.Check(ctx, w.Next(), options.Last, w.Write); err != nil {
 		return err
 	}
 	return w.Close()

@@ -18,6 +18,9 @@ import (
 // unreadable one.
 const damagedKind = "damaged"
 
+// LastCut returns the newest record that retention has removed from the files, or 0.
+func (f *Files) LastCut() uint64 { return f.cut }
+
 // Each calls fn with batches of records, in order, starting at the sequence
 // from.
 //
@@ -26,10 +29,10 @@ const damagedKind = "damaged"
 // services use those sequences as fencing tokens. A placeholder is not a valid
 // event, so it has no effect on the view.
 func (f *Files) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	if f.cut > 0 {
-		return fmt.Errorf("the records up to %d are only in the archive: `journald restore` continues from there", f.cut)
+	if max(from, 1) <= f.cut {
+		return fmt.Errorf("the records up to %d are only in the archive", f.cut)
 	}
-	r := &reader{files: f, nextSequence: 1, gaps: f.gaps}
+	r := &reader{files: f, nextSequence: f.cut + 1, gaps: f.gaps}
 	for _, b := range f.blocks {
 		err := b.read(ctx, r.add, func(fault blockfile.Fault) {
 			if fault.Corrected != nil {

@@ -15,6 +15,7 @@ backends.md:
   NATS key-value bucket: [test/integrations/observe.TestNATSCommand]
 backup.md:
   Back up: [test/docs.TestBackup]
+  Rehearse a restore: [test/docs.TestBackup]
   Check the archive: [test/docs.TestBackup]
   Restore a backup: [test/docs.TestBackup]
   Damaged files: [test/docs.TestBackup]

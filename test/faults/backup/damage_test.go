@@ -80,7 +80,10 @@ func TestBackupGoesOnPastADamagedObject(t *testing.T) {
 	require.Contains(t, s.run("why", "old/c"), "veteran")
 	require.Contains(t, s.run("get", "events", "--from", "seq:1300", "--to", "seq:1301", "-o", "json"), "are lost")
 	s.fails("not known", "get", "leaders", "--at", "seq:500")
-	s.fails("not known", "export")
+	require.Contains(t, s.run("export", "-f", s.path("rest.jsonl")), "the older ones are lost")
+	require.Contains(t, s.run("verify", "--file", s.path("rest.jsonl")), "is not known")
+	require.Contains(t, s.run("verify"), "is not known")
+	s.fails("not known", "replay", "--file", s.path("rest.jsonl"))
 	s.fails("lacks the time before", "report")
 	s.restoreThePresent()
 }

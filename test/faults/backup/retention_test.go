@@ -59,7 +59,7 @@ func TestAnswersAcrossTheCut(t *testing.T) {
 	s.stop(syscall.SIGTERM, s.members...)
 	s.run("verify", "--file", s.path("archive"), "--checkpoint", note, "--key", key)
 	require.Contains(t, s.run("replay", "--file", s.path("archive")), "g/c")
-	s.fails("only in the archive", "export", "--data", s.path("m0"))
+	require.Contains(t, s.run("export", "--data", s.path("m0")), `{"sequence":1,`)
 	s.more = ""
 	s.fails("can't be switched off", "serve", "--config", s.config(s.members[0]))
 }

@@ -57,6 +57,10 @@ type member struct {
 
 func newSite(t *testing.T, size int) *site {
 	t.Parallel()
+	return openSite(t, size)
+}
+
+func openSite(t *testing.T, size int) *site {
 	s := &site{t: t, dir: t.TempDir(), client: journald.NewClient(), program: os.Args[0]}
 	s.useDirectory("archive")
 	s.grow(size)
@@ -313,7 +317,9 @@ func (s *site) audit() {
 	}
 	s.until("verify has an answer", func() bool {
 		output, code := s.try("verify")
-		require.Contains(s.t, []int{0, 3}, code, output)
+		if !strings.Contains(output, "kv differs: outdated") { // until an instance is active
+			require.Contains(s.t, []int{0, 3}, code, output)
+		}
 		return code == 0
 	})
 }

@@ -1,0 +1,264 @@
+//go:build faults
+
+package backup_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+)
+
+const shortLease = "defaults: {policy: {lease: {duration: 10s}}}\n"
+
+// beside returns a single instance on another machine, with the same configuration.
+func (s *site) beside() *site {
+	other := openSite(s.t, 1)
+	other.archive, other.more = s.archive, s.more
+	return other
+}
+
+func (s *site) file() string { return s.config(s.members[0]) }
+
+func (s *site) identity(m *member) api.Journal {
+	var status api.Status
+	require.NoError(s.t, s.client.Get(s.t.Context(), "http://"+m.http+"/v1/status", &status))
+	require.NotEmpty(s.t, status.Journal.ID)
+	return status.Journal
+}
+
+func (s *site) copyFiles(from, to string) {
+	output, err := exec.Command("cp", "-a", from, to).CombinedOutput()
+	require.NoError(s.t, err, string(output))
+}
+
+func (s *site) objects() []string {
+	names, err := filepath.Glob(s.path("archive/*/*-*"))
+	require.NoError(s.t, err)
+	return names
+}
+
+func (s *site) awaitLog(m *member, text string) {
+	s.t.Helper()
+	s.until(m.name+" says "+text, func() bool { return strings.Contains(s.log(m), text) })
+}
+
+func TestRestoreBesideProduction(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention + shortLease
+	s.start()
+	s.cut()
+	other := s.beside()
+	other.fails("is alive", "restore", "--config", other.file())
+	require.NoDirExists(t, other.path("m0"))
+	s.fails("needs no promotion", "promote", "--config", s.file())
+
+	s.stop(syscall.SIGTERM, s.members...)
+	before := s.objects()
+	require.Contains(t, other.run("restore", "--drill", "--config", other.file()), "would lose at most")
+	require.Equal(t, before, s.objects())
+	require.NoDirExists(t, other.path("m0"))
+
+	// Nothing tells a journal that is stopped for maintenance from a lost one.
+	other.run("restore", "--config", other.file())
+	s.fails("`journald promote`", "serve", "--config", s.file())
+	s.run("promote", "--config", s.file())
+	s.start()
+	s.cut()
+	s.audit()
+	s.run("verify", "--file", s.path("archive"))
+	require.Equal(t, 1, s.identity(s.members[0]).Generation)
+	other.fails("gone on elsewhere", "serve", "--config", other.file())
+}
+
+func TestRestoredCopyIsPassiveUntilPromoted(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention + shortLease + "zookeeper: {servers: [\"" + testenv.ZooKeeper(t).Addr(0) + "\"]}\n" +
+		"groups: [{name: g, targets: [{name: zk, kind: zk, layout: json, path: '/passive/{component}'}]}]\n"
+	s.start()
+	s.awaitArchived(s.publish(1))
+	original := s.identity(s.members[0])
+
+	other := s.beside()
+	other.useDirectory("archive")
+	require.Contains(t, other.run("restore", s.path("archive"), "--config", other.file()), "passive copy")
+	other.launch("serve", other.members...)
+	other.awaitOutput("g/c", "get", "leaders")
+	other.fails("passive copy", "check")
+	require.Zero(t, other.tryTerms(t.Context(), other.url(), 1))
+	other.fails("is alive", "promote", "--config", other.file())
+	s.publish(1)
+	s.awaitOutput("no difference", "diff")
+
+	s.stop(syscall.SIGTERM, s.members...)
+	other.restart()
+	other.fails("passive copy", "check")
+	other.run("promote", "--config", other.file())
+	other.published.Store(s.published.Load())
+	other.awaitArchived(other.publish(1))
+	other.awaitOutput("2 compared, no difference", "diff")
+	promoted := other.identity(other.members[0])
+	require.Equal(t, api.Journal{ID: original.ID, Generation: 2, Identity: promoted.Identity}, promoted)
+}
+
+func TestClonedDiskIsPassive(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.awaitArchived(s.publish(1))
+	s.stop(syscall.SIGTERM, s.members...)
+	clone := s.beside()
+	s.copyFiles(s.path("m0"), clone.path("m0"))
+	s.start()
+	s.awaitArchived(s.publish(1))
+
+	clone.fails("gone on elsewhere", "serve", "--config", clone.file())
+	clone.archive = "" // its operator is careful, and forgets the targets
+	clone.start()
+	clone.fails("passive copy", "check")
+	s.awaitArchived(s.publish(1))
+}
+
+// The clone is started first, and its tail replaces one with records that were cut.
+func TestOriginalGetsItsArchiveBackFromAClone(t *testing.T) {
+	s := newSite(t, 1)
+	s.more = withRetention
+	s.start()
+	s.cut()
+	s.stop(syscall.SIGTERM, s.members...)
+	clone := s.beside()
+	s.copyFiles(s.path("m0"), clone.path("m0"))
+	clone.start()
+	clone.published.Store(1e6)
+	clone.awaitArchived(clone.publish(20))
+	clone.stop(syscall.SIGTERM, clone.members...)
+
+	s.fails("--force", "promote", "--config", s.file())
+	s.run("promote", "--force", "--config", s.file())
+	s.start()
+	s.cut()
+	s.audit()
+	s.run("verify", "--file", s.path("archive"))
+
+	s.stop(syscall.SIGKILL, s.members...)
+	s.run("export", "--data", s.path("m0"), "-f", s.path("saved.jsonl"))
+	s.run("verify", "--file", s.path("saved.jsonl"))
+}
+
+func TestSecondJournalWritesNothing(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.awaitArchived(s.publish(1))
+	s.stop(syscall.SIGTERM, s.members...)
+	before := s.objects()
+
+	other := openSite(t, 1)
+	other.start()
+	other.archive = s.archive
+	other.restart()
+	other.publish(50)
+	require.Nil(t, other.awaitFault("belongs to journal").Sequence)
+	other.stop(syscall.SIGTERM, other.members...)
+	require.Equal(t, before, s.objects())
+}
+
+func TestArchiveWithoutItsMarkIsUnavailable(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	s.stop(syscall.SIGTERM, s.members...)
+	s.copyFiles(s.path("m0"), s.path("old"))
+	s.start()
+	s.awaitArchived(s.publish(1))
+
+	require.NoError(t, os.Rename(s.path("archive"), s.path("share")))
+	s.restart()
+	s.awaitFault("lost its mark")
+	require.NoDirExists(t, s.path("archive"))
+	s.run("promote", "--config", s.file())
+	s.awaitArchived(s.publish(1))
+
+	// A directory that was rolled back meanwhile stops when the archive returns.
+	s.lose()
+	require.NoError(t, os.Rename(s.path("archive"), s.path("second")))
+	require.NoError(t, os.Rename(s.path("old"), s.path("m0")))
+	s.start()
+	require.NoError(t, os.RemoveAll(s.path("archive")))
+	require.NoError(t, os.Rename(s.path("second"), s.path("archive")))
+	require.Positive(t, s.exitCode(s.members[0]))
+	require.Contains(t, s.log(s.members[0]), "gone on elsewhere")
+
+	s.lose()
+	require.NoError(t, os.Mkdir(s.path("mnt"), 0o700))
+	s.useDirectory("mnt/journald")
+	s.fails("not mounted", "serve", "--config", s.file())
+}
+
+func TestMemberOfAnotherClusterIsRefused(t *testing.T) {
+	s := newSite(t, 3)
+	s.archive = ""
+	s.start()
+	s.stop(syscall.SIGKILL, s.members...)
+	require.NoError(t, os.Rename(s.path("m2"), s.path("old")))
+	s.lose()
+	s.start()
+	s.publish(1)
+
+	s.stop(syscall.SIGKILL, s.members[2])
+	require.NoError(t, os.RemoveAll(s.path("m2")))
+	require.NoError(t, os.Rename(s.path("old"), s.path("m2")))
+	s.launch("serve", s.members[2])
+	s.awaitLog(s.members[2], "is refused because this member has journal")
+	s.awaitOutput(`the server "m2" has journal`, "check")
+	s.publish(1)
+
+	s.stop(syscall.SIGKILL, s.members[2])
+	require.NoError(t, os.RemoveAll(s.path("m2")))
+	s.start()
+	s.audit()
+}
+
+// The first leader of a new stream counted the votes of empty members.
+func TestEmptyMembersDoNotOutvoteTheFullOne(t *testing.T) {
+	s := newSite(t, 3)
+	s.archive = ""
+	s.start()
+	s.publish(50)
+	s.audit()
+	var lost []*member
+	for _, m := range s.members {
+		if beforeRestart, _, _ := strings.Cut(s.log(m), "Initiating Shutdown"); strings.Contains(beforeRestart, "leader for '$G > LEADERSHIP'") {
+			lost = append([]*member{m}, lost...)
+		} else {
+			lost = append(lost, m)
+		}
+	}
+	s.stop(syscall.SIGKILL, lost[:2]...)
+	for _, m := range lost[:2] {
+		require.NoError(t, os.RemoveAll(s.path(m.name)))
+	}
+	s.start()
+	s.audit()
+}
+
+func TestRollingUpgradeGivesOneIdentity(t *testing.T) {
+	s := newSite(t, 3)
+	releases := journald.Releases(t)
+	s.program = releases[len(releases)-1].Path
+	s.start()
+	s.awaitArchived(s.publish(1))
+	s.program = os.Args[0]
+	for _, m := range s.members {
+		s.stop(syscall.SIGTERM, m)
+		s.start()
+		require.Equal(t, s.identity(s.members[0]), s.identity(m))
+	}
+	s.awaitArchived(s.publish(1))
+	require.FileExists(t, s.path("archive/owners/000001-"+s.identity(s.members[0]).Identity))
+}
