@@ -87,7 +87,7 @@ func TestDataDirectoryOfV3(t *testing.T) {
 func TestRestoreOfV3(t *testing.T) {
 	f := unpackV3(t, "archive.zip")
 	var restored uint64
-	_, err := node.Restore(t.Context(), f.config, backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
+	_, err := node.Restore(t.Context(), f.config, &backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
 	require.NoError(t, err)
 	require.Equal(t, f.Summary.Last, restored)
 	f.serve(t)

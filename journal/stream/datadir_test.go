@@ -32,7 +32,7 @@ func filled(t *testing.T, prefix string, records int) string {
 func TestLostJournalIsNotReplacedByAnEmptyOne(t *testing.T) {
 	dir := filled(t, "a", 1)
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "jetstream")))
-	requireRefused(t, embedded(dir), "restore a backup with `journald import`")
+	requireRefused(t, embedded(dir), "from a backup with `journald restore`")
 
 	// An import that stores nothing leaves no empty journal either.
 	importing := embedded(dir)

@@ -103,10 +103,8 @@ func (o *operator) bootLostMachine() {
 	o.stop(syscall.SIGKILL, h)
 	require.NoError(o.t, os.Rename(o.data(h), aside))
 	o.copyDisk(o.path(h.name+".lost"), o.data(h))
-	o.start(h)
+	require.False(o.t, o.attempt(h, "with its lost disk", o.config(h, o.members)))
 	o.awaitCheck("generation 1", o.peers(h)...)
-	o.pause(o.upTo(10 * time.Second)) // it campaigns meanwhile
-	o.stop(syscall.SIGKILL, h)
 	o.wipe(h)
 	require.NoError(o.t, os.Rename(aside, o.data(h)))
 }

@@ -86,7 +86,8 @@ func TestBackup(t *testing.T) {
 	s.Env = append(s.Env, "JOURNALD_ARCHIVE_INTERVAL=200ms")
 	follow(s, "kill %1")
 	s.Follow(page(t, "backup", "Back up"))
-	s.Await("journald status", "Archive: …, 0s behind")
+	s.Await("journald status", "Archive: …, 0s behind…")
+	s.Follow(page(t, "backup", "Rehearse a restore"))
 	follow(s, "kill %2")
 	s.Follow(page(t, "backup", "Check the archive", "Restore a backup"))
 

@@ -98,7 +98,7 @@ func TestColdSegmentIsWrittenAgainForACut(t *testing.T) {
 
 func TestTimeIsFoundPastAGap(t *testing.T) {
 	_, a := written(t, journalOf(t, "a", 1100, 0), 1024)
-	require.NoError(t, a.remove(t.Context(), a.catalog()[0]))
+	require.NoError(t, a.remove(t.Context(), a.catalog()[0].name()))
 	found, err := a.SequenceAt(t.Context(), timeOf(1050), 1100)
 	require.NoError(t, err)
 	require.EqualValues(t, 1051, found)

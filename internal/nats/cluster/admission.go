@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -18,10 +19,11 @@ const (
 )
 
 const (
-	// refusalMemory is how long a refusal is reported. A refused server tries again each second.
+	// refusalMemory is how long a refusal counts as present. A refused server tries again each second.
 	refusalMemory = 5 * time.Second
 
-	refusalLogInterval = time.Minute
+	// reportedFor is how long a stranger is reported, since it may exit and be restarted.
+	reportedFor = time.Minute
 )
 
 // admission keeps the servers of two journals apart. Otherwise the higher Raft term
@@ -32,6 +34,7 @@ type admission struct {
 
 	mu                              sync.Mutex
 	stranger                        string
+	callers                         map[string]time.Time // the last refusal of each present stranger
 	strangerAt, refusedAt, loggedAt time.Time
 }
 
@@ -57,10 +60,12 @@ func (a *admission) Admits(name, credential string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.stranger, a.strangerAt = fmt.Sprintf("the server %.64q has %s", name, describe(credential)), time.Now()
+	maps.DeleteFunc(a.callers, func(_ string, at time.Time) bool { return time.Since(at) > refusalMemory })
+	a.callers[name] = a.strangerAt
 	if name == "" {
 		a.stranger = "a server runs an earlier release"
 	}
-	if time.Since(a.loggedAt) > refusalLogInterval {
+	if time.Since(a.loggedAt) > reportedFor {
 		a.loggedAt = time.Now()
 		a.logger.Warn("refusing a server of another journal", "reason", a.stranger, "own", describe(a.credential))
 	}
@@ -83,12 +88,12 @@ func describe(credential string) string {
 // strangerRemedy destroys nothing, since a member can't tell which side is right.
 const strangerRemedy = "compare `journald status` of both sides, stop the one that is outdated, and move its data directory aside"
 
-// Stranger describes a server of another journal that tries to join now, or returns "".
+// Stranger describes a server of another journal that has just tried to join, or returns "".
 func (m *Member) Stranger() string {
 	a := m.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if time.Since(a.strangerAt) > refusalMemory {
+	if time.Since(a.strangerAt) > reportedFor {
 		return ""
 	}
 	return fmt.Sprintf("%s, and is refused because this member has %s; %s", a.stranger, describe(a.credential), strangerRemedy)
@@ -108,6 +113,20 @@ func (m *Member) whyAlone() string {
 	}
 	return fmt.Sprintf("they refuse this member, which has %s, so they have another journal or were restored; %s",
 		describe(a.credential), strangerRemedy)
+}
+
+// checkOutnumbered ends the start of a member whose routes lead to a majority with
+// another journal. One stranger is no reason, or it could keep the true members down.
+func (m *Member) checkOutnumbered() error {
+	a := m.admission
+	a.mu.Lock()
+	isOutnumbered := len(a.callers) > max(m.opts.Log.Replicas/2, 1) && time.Since(a.refusedAt) < refusalMemory
+	a.mu.Unlock()
+	if !isOutnumbered || m.peers.countHeard(m.meta().Peers) > 1 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s has a journal, and the cluster has another one. It is another cluster, or was restored: %s",
+		datadir.ErrContradiction, m.opts.Server.Dir, m.Stranger())
 }
 
 // Rejoin is the error of a member that has learned its journal's identity. NATS

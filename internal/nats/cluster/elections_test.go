@@ -53,7 +53,7 @@ func TestLongestLogGoesFirst(t *testing.T) {
 		conn, err := nats.Connect(url)
 		require.NoError(t, err)
 		t.Cleanup(conn.Close)
-		members[name], err = newPeers(conn, name, nil, false)
+		members[name], err = newPeers(conn, reply{Name: name}, nil)
 		require.NoError(t, err)
 	}
 

@@ -52,7 +52,7 @@ func (m *Member) join(ctx context.Context) error {
 func (m *Member) await(ctx context.Context, awaited func(context.Context) (string, error)) error {
 	var shown string
 	for {
-		if err := m.adoptIdentity(); err != nil {
+		if err := errors.Join(m.adoptIdentity(), m.checkOutnumbered()); err != nil {
 			return err
 		}
 		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)

@@ -74,7 +74,7 @@ type Member struct {
 func New(opts Options) (*Member, error) {
 	m := &Member{opts: opts, name: opts.Server.Name, logger: opts.Server.Logger, stop: func() {}}
 	m.copiesError.Store(new(errors.New("they have not been checked yet")))
-	m.admission = &admission{logger: m.logger}
+	m.admission = &admission{logger: m.logger, callers: map[string]time.Time{}}
 	opts.Server.PrepareDataDir, opts.Server.Admission = m.prepareDataDir, m.admission
 
 	// Servers without data form a cluster only if all of them vote, and they
