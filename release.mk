@@ -15,6 +15,11 @@ release: ## build archives, packages, image, chart and jars of VERSION into DIST
 image: ARTIFACTS = image kubernetes
 image: release ## build only the image, the manifests and the chart of VERSION, named IMAGE
 
+# This fills the build cache for a release.
+.PHONY: precompile
+precompile:
+	@for p in $(PLATFORMS); do CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} go list -trimpath -export -deps ./cmd/journald >/dev/null; done
+
 .PHONY: test-release
 test-release: ## build a release, and install it in a container (Debian, as root)
 	@test/release/install-tools

@@ -12,6 +12,11 @@ test test-%: export JOURNALD_SEED = $(SEED)
 GOTEST := go test -vet=off -timeout 20m $(TESTFLAGS)
 PLAINTEST := env CGO_ENABLED=0 $(GOTEST)
 
+# The compiler, the linker and the tests spend a quarter of their time collecting garbage.
+# The targets that judge journald's memory or its timing keep the default.
+build elector releases chaos-workers test test-race race-packages test-release precompile lint: export GOGC = 400
+lint: export GOMEMLIMIT = 3GiB
+
 # Tests start the programs and the plug-ins that were built before them.
 test test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
 test-%: export JOURNALD_ELECTOR = $(abspath bin/elector)
@@ -36,9 +41,14 @@ test: build ### run the tests that need only Go, in a few minutes
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
 	@$(MAKE) --no-print-directory test-rest
 
+# Faults and chaos mostly wait. The linter and the compiler get the time that they leave.
 .PHONY: test-rest
 test-rest: testenv
-	@for target in lint test-servers test-faults chaos test-release; do $(MAKE) --no-print-directory $$target; done
+	@$(MAKE) --no-print-directory test-servers
+	@chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
+		failed=0; $(MAKE) --no-print-directory test-faults chaos || failed=1; \
+		wait $$! || { cat bin/lint.log; failed=1; }; exit $$failed
+	@$(MAKE) --no-print-directory test-release
 
 # The suites in test/ start journald as a process, into which the race detector of a
 # test can't see. So the detector is for all other packages.
@@ -47,11 +57,15 @@ OUTSIDE_TEST = $$(go list -find -tags $(1) ./... | grep -v '/journald/test/')
 # Two lanes run at once, so that tests that wait for leases and elections leave the
 # processors to tests that compute.
 .PHONY: test-servers
-test-servers: testenv build elector releases ## run the tests on real servers, and the race detector
-	@go list -export -test -deps -tags servers $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null # compiles before any lease runs
+test-servers: testenv build elector releases race-packages ## run the tests on real servers, and the race detector
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going test-processes test-race 2>&1 | tee bin/test-servers.log || { \
 		echo 'Failed (bin/test-servers.log has all):'; \
 		grep -E '^ *--- FAIL|^FAIL.|^panic:|^\[ERROR\]' bin/test-servers.log; exit 1; }
+
+# This compiles before any lease runs.
+.PHONY: race-packages
+race-packages:
+	@go list -export -test -deps -tags servers $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null
 
 .PHONY: test-processes
 test-processes: build elector java
