@@ -52,6 +52,10 @@ type Leadership struct {
 	Follows string
 }
 
+// failureReportWithin is how long a failed leader keeps its lock for the sake of its report.
+// An observer that saw the free lock first would record an orderly end.
+const failureReportWithin = 500 * time.Millisecond
+
 // minElectionWait is the minimum time between two calls of an Elector.
 const minElectionWait = time.Second
 
@@ -123,7 +127,11 @@ func (c *candidate) runElected(
 	t := c.newTermRun(ctx, component, won.Session, 0)
 	defer t.closeTerm(nil)
 	c.postToLoop(func(c *candidate) { c.terms[won.Session] = t })
-	c.tasks.Go(func() { t.reportTerm(won) })
+	reporting, reported := context.WithCancel(c.ctx)
+	c.tasks.Go(func() {
+		defer reported()
+		t.reportTerm(won)
+	})
 
 	err = t.work()
 	endedByItself := t.term.ctx.Err() == nil // nobody has asked the work to stop
@@ -134,6 +142,9 @@ func (c *candidate) runElected(
 	t.revokeReason = releaseReason(err)
 	t.stopWork(nil)
 	close(t.workDone)
+	if journal.IsFailure(t.revokeReason) {
+		sleep.For(reporting, failureReportWithin)
+	}
 
 	if !endedByItself {
 		return 0, nil

@@ -342,7 +342,7 @@ func (c *candidate) stop(ctx context.Context, cause error) error {
 		straggler = "the service's own election"
 		close(c.allWorkDone)
 	}
-	c.leave(stopCtx)
+	c.leave(stopCtx, releaseReason(cause))
 
 	err := context.Cause(c.ctx)
 	c.cancel(nil)
@@ -378,7 +378,7 @@ func (c *candidate) waitForWork(ctx context.Context) bool {
 // leave tells the journal that the candidate leaves the group, after all terms
 // were released. It takes at most half of [Config.StopWithin]. If the journal
 // is unreachable, it will notice the candidate's silence after a while.
-func (c *candidate) leave(ctx context.Context) {
+func (c *candidate) leave(ctx context.Context, reason string) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.StopWithin/2)
 	defer cancel()
 
@@ -396,7 +396,7 @@ func (c *candidate) leave(ctx context.Context) {
 		}
 	}
 
-	leave := &journal.Leave{Candidate: c.cfg.Name, Incarnation: c.cfg.Incarnation, Reason: "shutdown"}
+	leave := &journal.Leave{Candidate: c.cfg.Name, Incarnation: c.cfg.Incarnation, Reason: reason}
 	_, err := c.publish(ctx, wholeGroup, leave)
 	if err != nil {
 		c.logger.Warn("the candidate could not leave the group; it counts as silent after a while",

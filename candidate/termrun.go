@@ -104,8 +104,8 @@ func (t *termRun) runManaged() {
 	t.stopWork(nil)
 	close(t.workDone)
 
-	// At shutdown, the candidate's leave event closes its terms.
-	released := t.candidate.leavesAtOnce()
+	// At shutdown, the candidate's leave event closes its terms. It knows of no earlier failure.
+	released := (cause != nil || err == nil) && t.candidate.leavesAtOnce()
 	if !released {
 		released = t.release(releaseReason(err))
 	}
@@ -153,7 +153,15 @@ func (t *termRun) work() error {
 	t.workDuration = t.candidate.cfg.clock() - start
 
 	cause := context.Cause(ctx)
-	logger.Info("stopped leading", "cause", cause, "error", err)
+	if err != nil {
+		logger = logger.With("error", err)
+	}
+	if cause != nil {
+		logger = logger.With("cause", cause)
+	} else if errors.Is(err, context.Canceled) { // of a context of its own, since nobody has asked it to stop
+		err = errtext.Failure(err)
+	}
+	logger.Info("stopped leading")
 	return cmp.Or(cause, err)
 }
 
@@ -236,6 +244,9 @@ func releaseReason(err error) string {
 	if _, ok := errors.AsType[*Yielded](err); ok {
 		return "yielded"
 	}
+	if outcome, ok := errors.AsType[errtext.Outcome](err); ok {
+		return string(outcome)
+	}
 	switch {
 	case err == nil:
 		return "resigned"
@@ -245,5 +256,5 @@ func releaseReason(err error) string {
 		errors.Is(err, ErrTermOver), errors.Is(err, ErrReplaced):
 		return "shutdown"
 	}
-	return "failed: " + errtext.Reason(err)
+	return string(errtext.Failure(err))
 }

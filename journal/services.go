@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/policy"
@@ -82,6 +83,16 @@ const (
 	EndAbandoned  = "abandoned"  // the lock had lapsed long before it was first seen
 	EndDeleted    = "deleted"    // the election is over
 )
+
+// EndFailed is the end of a term whose holder has reported a failure. Only the view
+// has it, since a record states that in its reason. A successor is needed.
+const EndFailed = "failed"
+
+// IsFailure reports whether the reason of a release, revoke or leave states a failure.
+// Such a reason is "failed", or "failed: " and the details.
+func IsFailure(reason string) bool {
+	return reason == EndFailed || strings.HasPrefix(reason, EndFailed+":")
+}
 
 // LeaseEnd is the end of a holder's lease.
 type LeaseEnd struct {

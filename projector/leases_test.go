@@ -807,14 +807,14 @@ func TestLostBucketRestartsStaleness(t *testing.T) {
 	require.Contains(t, h.kinds(0), "stale")
 }
 
-// TestNoLeaderCountsFromEndOfLease checks that later checks of the lease do not
+// TestNoLeaderCountsFromLastRenewal checks that later checks of the lease do not
 // delay the alert.
-func TestNoLeaderCountsFromEndOfLease(t *testing.T) {
+func TestNoLeaderCountsFromLastRenewal(t *testing.T) {
 	h, core := startWithLeader(t)
 	h.advance(leaseDuration)
 	h.report("", &journal.Pause{Order: order()})
 	require.True(t, h.answerExpiry(core))
-	h.advance(29 * time.Second)
+	h.advance(29*time.Second - leaseDuration)
 	h.health("k1", "pass", 1)
 	require.NotContains(t, h.kinds(0), "alert")
 	h.advance(time.Second)

@@ -25,7 +25,10 @@ func LeaseExpiredSince(g *view.Group, c *view.Component) time.Time {
 	i := slices.IndexFunc(c.Alerts, func(a view.Alert) bool {
 		return a.Name == "NoLeader" && a.Sequence > c.Term.Epoch
 	})
-	if i < 0 {
+	if c.Term.HasLapsed() {
+		return c.Vacancy().StoppedBy
+	}
+	if i < 0 || (c.Handover != nil && c.Handover.Failures != nil) { // the alert may be about a crash loop
 		return time.Time{}
 	}
 	return c.Alerts[i].Since.Add(-time.Duration(g.Policy.LeaderlessAfter))

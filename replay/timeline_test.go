@@ -79,7 +79,7 @@ steps:
 `
 	_, open := runTimeline(t, recordsOf(t, lostLeader), Options{Component: "primary", Kinds: []string{Gap}})
 	require.Equal(t, 1, open.Components[0].Gaps)
-	require.Equal(t, 45*time.Second, time.Duration(open.Components[0].Leaderless), "from the last renewal to the alert, after which nothing came")
+	require.Equal(t, 30*time.Second, time.Duration(open.Components[0].Leaderless), "from the last renewal to the alert, after which nothing came")
 	lines, _ := runTimeline(t, recordsOf(t, lostLeader+`  - join:    {candidate: db-2}
   - confirm: {component: primary, session: second, address: "db-2:5432"}
   - advance: 1m
@@ -422,7 +422,7 @@ steps:
 func TestGapAfterCrash(t *testing.T) {
 	lines, summary := runTimeline(t, spread(recordsOf(t, takeoverScenario)), Options{Component: "primary"})
 	text := strings.Join(lines, "\n")
-	require.Contains(t, text, "10 gap nobody led for 40.004s, since 2026-01-01T00:00:00Z: db-1 stopped renewing; db-2 leads")
+	require.Contains(t, text, "11 gap nobody led for 40.005s, since 2026-01-01T00:00:00Z: db-1 stopped renewing; db-2 leads")
 	require.Equal(t, 1, summary.Components[0].Unmeasured, "no renewal was seen since the takeover")
 }
 

@@ -146,7 +146,7 @@ func (g *electorate) step() {
 		g.join()
 	case 3:
 		name, incarnation := g.candidate()
-		g.line("leave: {candidate: %s, incarnation: %d}", name, incarnation)
+		g.line("leave: {candidate: %s, incarnation: %d, reason: %s}", name, incarnation, g.pick("reason", "shutdown", "failed"))
 	case 4, 5, 6, 7:
 		name, incarnation := g.candidate()
 		if k := g.w.view.Group(group).Candidates[name]; g.forgets && (k == nil || k.Incarnation != strconv.Itoa(incarnation)) {
@@ -157,7 +157,7 @@ func (g *electorate) step() {
 	case 8, 9, 10:
 		g.confirm(c)
 	case 11:
-		g.line("release: {component: %s, session: %s, reason: test}", c, g.session())
+		g.line("release: {component: %s, session: %s, reason: %s}", c, g.session(), g.pick("reason", "test", "failed", "lost"))
 	case 12, 13:
 		name, _ := g.candidate()
 		g.line("%s: %s", g.pick("agent", "silent", "silent", "alive", "alive"), name)

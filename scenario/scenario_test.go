@@ -241,8 +241,8 @@ steps:
   - alive:   b
   - expect:
       view:      {web: {phase: granted, candidate: b, intent: {session: s1}}}
-      decisions: [{revoke: {session: s1, reason: expired}}, {grant: {candidate: b}}, {clear: {name: NoLeader}}]
-      alerts:    [ObserversSilent]
+      decisions: [{revoke: {session: s1, reason: expired}}, {grant: {candidate: b}}]
+      alerts:    [ObserversSilent, NoLeader]
 `, Options{}))
 }
 

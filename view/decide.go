@@ -1,17 +1,14 @@
 package view
 
 import (
-	"cmp"
 	"container/heap"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // Proposal is a decision, such as a grant or an alert, that is not in the
@@ -275,6 +272,9 @@ func componentRules(version int) []func(*decider) {
 	if feature.TermOrder.In(version) {
 		rules = append(rules, (*decider).endOvertakenTerm, (*decider).relayYield)
 	}
+	if feature.ElectionConflict.In(version) {
+		rules = append(rules, (*decider).updateElectionConflictAlert)
+	}
 	return rules
 }
 
@@ -329,100 +329,8 @@ const (
 	alertLeaderUnpublished  = "LeaderUnpublished"
 	alertYieldIgnored       = "YieldIgnored"
 	alertLockAbandoned      = "LockAbandoned"
+	alertElectionConflict   = "ElectionConflict"
 )
-
-const somebodyLeads = "there is a leader, or none is needed"
-
-// updateNoLeaderAlert raises the alert NoLeader once a component has been
-// without a leader for longer than the policy allows, and clears it afterwards.
-func (d *decider) updateNoLeaderAlert() {
-	g, c := d.group, d.component
-	if !g.UnobservedSince(c).IsZero() {
-		return // the election can't be observed, so there may well be a leader
-	}
-
-	since := d.leaderlessSince()
-	isLeaderless := !since.IsZero()
-	if isLeaderless && g.has(feature.Downtime) && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
-		return // a holder that does not report may have followed the service
-	}
-	if isLeaderless && d.deadlinePassed(since.Add(time.Duration(g.Policy.LeaderlessAfter))) {
-		d.raiseNoLeaderAlert(since)
-		return
-	}
-
-	i := slices.IndexFunc(c.Alerts, func(a Alert) bool { return a.Name == alertNoLeader })
-	if i < 0 {
-		return
-	}
-	alert := &c.Alerts[i]
-	grantedSinceAlert := c.Epoch > alert.Sequence
-	switch {
-	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
-		d.clearAlert(alertNoLeader, somebodyLeads, 0)
-	case !isLeaderless:
-	// This instance has just taken over, and can't tell yet whether the holder
-	// is renewing its lease. The alert NoLeader stays until it can.
-	case grantedSinceAlert:
-		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
-	case since.Before(alert.Since), since.Equal(alert.Since) && !g.has(feature.LastRenewal):
-		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
-	}
-}
-
-// lateReportsWithin is the time in which the rest of a series of late reports
-// arrives. An alert that the first of them, or journald's own absence, makes overdue
-// waits for that long.
-const lateReportsWithin = 2 * time.Second
-
-func (d *decider) raiseNoLeaderAlert(since time.Time) {
-	c, v := d.component, d.component.Vacancy()
-	isManaged := d.group.Policy.Election == policy.Managed
-	complete := maxTime(v.RecordedAt, d.liveness.ResumedAt).Add(lateReportsWithin)
-	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.deadlinePassed(complete)) {
-		return
-	}
-
-	alert := &journal.Alert{Name: alertNoLeader}
-	if t := c.Term; t != nil && d.group.has(feature.Downtime) && isManaged && t.Stopped == 0 {
-		// A lease that has ended knows its last renewal.
-		alert.Renewed = since.Add(-time.Duration(d.group.Policy.Lease.Duration))
-		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
-			alert.Renewed = end.Renewed
-		}
-		alert.Proven, alert.End = d.dateLapse(alert.Renewed)
-		since = cmp.Or(alert.Proven, alert.Renewed)
-	}
-	alert.Reason = "nobody has led since " + formatTime(since)
-	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
-		alert.Reason += ": " + t.Candidate + " holds the lock, but " + truncate(t.ReadyReason)
-	}
-	d.decidedEvents, d.causeSequences = []journal.Data{alert}, sequenceAsCauseList(c.leadershipLossSequence())
-}
-
-// leaderlessSince returns the time since which the component is known to have
-// lacked a leader, or zero if it has one or needs none.
-func (d *decider) leaderlessSince() time.Time {
-	c := d.component
-	since := c.LeaderlessSince
-	if !d.group.isSuccessorOverdue(c) {
-		since = time.Time{}
-	}
-
-	// The journal doesn't show an expired lease until the term is revoked.
-	if c.Term != nil && c.needsLeader() {
-		expired := d.leaseExpiredSince()
-		if since.IsZero() || (!expired.IsZero() && expired.Before(since)) {
-			since = expired
-		}
-	}
-	if since.IsZero() {
-		return since
-	}
-
-	// There may have been a leader while the election was not observed.
-	return maxTime(maxTime(since, c.Vacancy().NeededSince), d.group.lastUnobservedTime(c))
-}
 
 // updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In
 // a managed group, rule ConfirmTimeout may replace the holder in addition.

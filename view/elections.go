@@ -41,9 +41,27 @@ func (d *decider) decideManagedElection() {
 		d.replaceHolder(reasonExpired, t.Yield.Sequence)
 	case d.isLeaseEnded():
 		d.replaceHolder(reasonExpired, t.Epoch)
+	case d.isGrantDisowned():
+		d.replaceHolder(reasonLockLost, t.Epoch)
 	case !t.Confirmed && !d.hasTransfer():
 		d.replaceUnconfirmedHolder()
 	}
+}
+
+// isGrantDisowned reports whether the holder has joined again in place of confirming its term. A candidate
+// that may have missed the end of its lease accepts only terms from after its join (rule Regrant).
+// That holds once in a gap, since the revoke may make the candidate join once more.
+func (d *decider) isGrantDisowned() bool {
+	t := d.component.Term
+	if t.Confirmed || !d.group.has(feature.Failures) {
+		return false
+	}
+	if last := d.component.LastEndedTerm(); last != nil && last.Confirmed == 0 {
+		return false
+	}
+	k := d.group.Candidates[t.Candidate]
+	return k != nil && k.Incarnation == t.Incarnation && k.JoinedAnew > t.Epoch &&
+		d.deadlinePassed(t.Since.Add(time.Duration(d.group.Policy.Lease.Duration)))
 }
 
 // hasTransfer reports whether an operator has ordered a transfer of the open

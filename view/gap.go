@@ -151,9 +151,12 @@ func (f *recordApplier) noteFirstCandidate(components []string) {
 }
 
 // stopTermsAtLeave ends the work of a candidate that has left with open terms.
-func (f *recordApplier) stopTermsAtLeave(k *Candidate) {
+func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
 		f.stopWork(c, f.occurredAt)
+		if c.Term.Incarnation == k.Incarnation {
+			f.noteStopReason(c, reason)
+		}
 		if f.group.has(feature.Downtime) && c.Vacancy().End == "" && c.Vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
 			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
 		}
@@ -206,8 +209,8 @@ func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
 // noteVacancy keeps the facts of a revoke that later rules and reports need.
 func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	c := f.component
-	if c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero() {
-		return // this holder never worked, so the gap is still that of the one before
+	if f.isVacancyKnown(d) {
+		return
 	}
 	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy, NeededSince: c.Vacancy().NeededSince}
 	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
@@ -230,6 +233,13 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	if v.End == journal.EndDeleted {
 		f.endElection()
 	}
+}
+
+// isVacancyKnown reports whether a revoke adds nothing to the gap: the holder has reported
+// its cause, or has never worked, so that the gap is still that of the one before.
+func (f *recordApplier) isVacancyKnown(d *journal.Revoke) bool {
+	c := f.component
+	return (c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero()) || (f.hasReportedLoss() && d.End != journal.EndDeleted)
 }
 
 // LateGap is a gap that an observer has found after the next term was recorded.
@@ -321,7 +331,7 @@ func (c *Component) needsLeader() bool {
 	case c.FromObserver():
 		return c.Leader() != nil || c.Handover.Vacancy != nil
 	}
-	return c.Leader() != nil || len(c.candidates) > 0
+	return c.Leader() != nil || len(c.candidates) > 0 || c.Vacancy().End == journal.EndFailed
 }
 
 // LeaderlessUntil returns the time at which a gap ended, given the time of the
@@ -338,11 +348,12 @@ func (c *Component) LeaderlessUntil(now time.Time) time.Time {
 	return now
 }
 
-// isSuccessorOverdue reports whether a gap counts for rule NoLeader. The open
-// term of a managed group is left to its lease and to rule GrantedUnconfirmed.
+// isSuccessorOverdue reports whether a gap counts for rule NoLeader. The
+// confirmed term of a managed group is left to its lease.
 func (g *Group) isSuccessorOverdue(c *Component) bool {
 	if t := c.Term; t != nil && g.Policy.Election == policy.Managed && !t.Released && g.HolderLeft(t) == 0 {
-		if wasLeft := t.Stopped != 0 && !t.HasLapsed(); !wasLeft || !g.has(feature.FinalLeave) {
+		wasLeft := t.Stopped != 0 && !t.HasLapsed() && g.has(feature.FinalLeave)
+		if !wasLeft && (t.Confirmed || !g.has(feature.Failures)) {
 			return false
 		}
 	}
@@ -369,7 +380,7 @@ func (f *recordApplier) endElection() {
 	if c.Vacancy().End == journal.EndFinished && !c.LeaderlessSince.IsZero() {
 		h.EndedAt = c.LeaderlessSince // the wait for a successor was no downtime
 	}
-	h.Vacancy = nil
+	h.Vacancy, h.Failures, h.Conflict = nil, nil, ""
 	if i := c.OpenInterruption(); i != nil {
 		i.Until = f.view.time
 	}

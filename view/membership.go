@@ -86,6 +86,8 @@ type Candidate struct {
 	LeftAt       time.Time `json:"leftAt,omitzero"`
 	// KnowsTermOrder is set if its latest join has shown that it learns of the verdicts of rule TermOrder.
 	KnowsTermOrder bool `json:"knowsTermOrder,omitzero"`
+	// AsksManaged is set if its latest join has asked journald to elect.
+	AsksManaged bool `json:"asksManaged,omitzero"`
 
 	Used timestamp `json:"used,omitzero"` // like that of a [Group]
 
@@ -222,6 +224,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	}
 	k.Components = slices.Clone(d.Components)
 	k.Address = d.Address
+	k.AsksManaged = d.Managed && f.group.has(feature.ElectionConflict)
 	k.Priority = d.Priority
 	k.Labels = d.Labels
 
@@ -303,7 +306,8 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	}
 	k.Heard = f.record.Sequence
 	f.releaseTerms(k)
-	f.stopTermsAtLeave(k)
+	f.stopTermsAtLeave(k, d.Reason)
+	f.endRefusedElections(k)
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

@@ -210,6 +210,10 @@ type Handover struct {
 	Interruptions []Interruption `json:"interruptions,omitempty"`
 	// Causes has the latest records that tell why a term has ended.
 	Causes []CauseNote `json:"causes,omitempty"`
+	// Failures has the terms that have failed in a row.
+	Failures *failureSeries `json:"failures,omitzero"`
+	// Conflict is the session of an observed lock's holder in a managed group.
+	Conflict string `json:"conflict,omitzero"`
 
 	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
 	isForgotten bool
@@ -596,7 +600,7 @@ func (c *Component) target(spec *journal.Target) *Target {
 // isEmpty reports whether the component has no state, so that it can be
 // removed.
 func (c *Component) isEmpty() bool {
-	return c.Epoch == 0 && c.Intent == nil && c.observedLock() == nil && !c.hasObserverNotes() &&
+	return c.Epoch == 0 && c.Intent == nil && c.observedLock() == nil && !c.hasObserverNotes() && c.handoverState().Conflict == "" &&
 		len(c.Sessions)+len(c.Locks)+len(c.Targets)+len(c.Alerts)+len(c.Anomalies) == 0
 }
 

@@ -39,7 +39,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 			"the term that it was to follow is still open: the revoke decided with it had no force")
 	}
 	if d.Decision == nil && f.group.Policy.Election == policy.Managed {
-		return f.result(Invalid, "the group's election is managed: the projector grants")
+		return f.refuseExternalGrant(d)
 	}
 
 	if f.mayBeOfForgottenSession(d) {
@@ -115,6 +115,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 	}
 	f.group.setTerm(c, term)
 	f.reopen(c)
+	c.endConflict(session)
 	if f.group.Policy.Election != policy.Managed {
 		f.beginWork(c, term.Since)
 	}
@@ -244,6 +245,7 @@ func (f *recordApplier) noteOverlap(o Overlap, candidate string) {
 func (f *recordApplier) closeTerm() {
 	c, t := f.component, f.component.Term
 	f.stopWork(c, f.occurredAt)
+	c.endFailureSeries()
 	c.recordEndedTerm(f.record.Sequence)
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 	f.group.setTerm(c, nil)
@@ -450,6 +452,7 @@ func (f *recordApplier) applyRelease(d *journal.Release) Result {
 	}
 	f.component.Term.markReleased(f.record.Sequence)
 	f.stopWork(f.component, f.occurredAt)
+	f.noteStopReason(f.component, d.Reason)
 	return f.appliedResult()
 }
 
@@ -484,6 +487,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 			c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
 		}
 		c.removeTermOverlap(d.Session)
+		c.endConflict(d.Session)
 		return f.result(Stale, "the session is not the open one")
 	}
 	f.penalizeRevokedHolder(d)
@@ -499,6 +503,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 			c.forgetStopAfter(maxTime(ended, f.occurredAt), d.Lease != nil)
 		}
 		f.stopWork(c, ended)
+		f.noteRevokeReason(d)
 		f.noteVacancy(d)
 	} else if ended.Before(f.view.time) {
 		c.LeaderlessSince = ended

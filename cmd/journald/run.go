@@ -24,6 +24,8 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 // runCommand is `journald run`. This file has what it does while it leads, and
@@ -189,20 +191,34 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 			return syscall.SIGTERM
 		},
 	}
-	code, err := j.Run(term)
+	exit, err := j.Run(term)
 	switch {
 	case errors.Is(err, job.ErrStopped):
 		return fmt.Errorf("%w: %w", err, candidate.ErrLeaseLost)
 	case err != nil:
-		o.end(&exitError{code: exitCannotRun, err: err})
+		o.end(&exitError{code: exitCannotRun, err: errtext.Failure(err)})
 	case term.Err() == nil || ctx.Err() != nil:
-		o.exit.Store(new(commandExit(code)))
-		o.end(commandExit(code))
+		o.exit.Store(new(commandExit(exit.Code)))
+		o.end(outcomeOf(ctx, exit))
 	default:
 		return nil // it has yielded, and stands by
 	}
 	<-term.Done() // a term that ended before the shutdown could be granted to this process again
 	return err
+}
+
+// stopSignalWithin is how much later than its command this process may notice a signal to both, such as systemd's.
+const stopSignalWithin = 100 * time.Millisecond
+
+// outcomeOf returns the reason with which the end of a command is recorded.
+func outcomeOf(ctx context.Context, exit job.Exit) errtext.Outcome {
+	switch {
+	case exit.Code == 0:
+		return errtext.Outcome("finished: its command " + exit.String())
+	case exit.Interrupted, !sleep.For(ctx, stopSignalWithin):
+		return "shutdown"
+	}
+	return errtext.Failure(fmt.Errorf("its command %s", exit))
 }
 
 func (o *runCommand) healthChecks() (checks []health.Check, err error) {

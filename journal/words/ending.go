@@ -24,6 +24,7 @@ const (
 	Balance    = "balance"
 	Excluded   = "excluded"
 	yielded    = "yielded"
+	finished   = "finished"
 )
 
 // Causes that an observer finds in Kubernetes, see [journal.TermCause].
@@ -73,6 +74,9 @@ func (e *Ending) Add(data journal.Data) {
 		e.IsReleased, e.Release = true, d.Reason
 	case *journal.Leave:
 		e.IsReleased = true
+		if e.Release == "" && (journal.IsFailure(d.Reason) || strings.HasPrefix(d.Reason, finished+":")) {
+			e.Release = d.Reason
+		}
 	case *journal.Watch:
 		if d.Cause != nil {
 			e.Found, e.FoundReason, e.Incident = d.Cause.Name, d.Cause.Reason, d.Cause.Incident
@@ -130,6 +134,9 @@ func (e Ending) Cause() Cause {
 // order to step down, which it may never have followed. Of a reason that journald does
 // not know, the kind is not guessed.
 func (e Ending) classify() (name, kind string) {
+	if journal.IsFailure(e.Release) { // its lock may have expired afterwards
+		return journal.EndFailed, Failover
+	}
 	for _, reason := range []string{e.Reason, e.Release} {
 		switch word, _, _ := strings.Cut(reason, ":"); word {
 		case Expired, "lost", "failed", "confirm-timeout":
@@ -157,11 +164,21 @@ func (e Ending) classify() (name, kind string) {
 
 // isOrderly reports whether a reason says no more than that the leader has stepped down.
 func isOrderly(reason string) bool {
-	return reason == Released || reason == "resigned" || reason == "shutdown" || reason == "finished" || reason == yielded
+	return reason == Released || reason == "resigned" || reason == "shutdown" || reason == finished || reason == yielded
 }
 
 // Phrases returns what the leader did, such as "stopped renewing", and why, if that is known.
 func (e Ending) Phrases() (did, why string) {
+	for _, reason := range []string{e.Release, e.Reason} {
+		if word, detail, _ := strings.Cut(reason, ":"); word == journal.EndFailed || (word == finished && detail != "") {
+			return word, cmp.Or(strings.TrimSpace(detail), e.FoundReason)
+		}
+	}
+	return e.inferPhrases()
+}
+
+// inferPhrases is for a leader that has not stated the outcome of its work.
+func (e Ending) inferPhrases() (did, why string) {
 	name, kind := e.classify()
 	own := cmp.Or(e.Release, e.Reason)
 	switch {
@@ -169,8 +186,6 @@ func (e Ending) Phrases() (did, why string) {
 		did = "stopped renewing"
 	case name == "lost":
 		did = "lost its lease"
-	case name == "failed":
-		did = "failed"
 	case name == "confirm-timeout":
 		did, why = "was replaced", "it had not confirmed its address in time"
 	case !e.IsReleased && cmp.Or(e.Reason, Superseded) == Superseded:

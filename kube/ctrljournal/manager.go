@@ -175,6 +175,10 @@ func (m *journaled) Start(ctx context.Context) (err error) {
 	if lost := m.elector.Err(); lost != nil {
 		err = lost
 	}
-	m.elector.Close(err == nil && m.awaitsWork)
+	failure := err
+	if ctx.Err() != nil { // it was told to stop, and only its shutdown has failed
+		failure = nil
+	}
+	m.elector.Close(err == nil && m.awaitsWork, failure)
 	return err
 }

@@ -108,7 +108,7 @@ func Run(ctx context.Context, config leaderelection.LeaderElectionConfig, option
 	if err := e.Err(); err != nil {
 		logger.Error(err, "Stopped leading", "lease", lock.Describe())
 	}
-	e.Close(hasStopped)
+	e.Close(hasStopped, nil)
 	callbacks.OnStoppedLeading()
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -93,7 +94,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		}
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
-			inf.inferFromNoLeader(i, r, g)
+			inf.inferFromNoLeader(i, r, d, v)
 		}
 	case *journal.Stale:
 		inf.addSilence(i, d.Candidate, laterTime(d.Since, inf.lastReportTime(i, d.Candidate)))
@@ -348,13 +349,18 @@ func (inf *faultInference) endSilence(i int, candidate string) {
 }
 
 // inferFromNoLeader handles an alert that a component has no leader. In a
-// managed election this means that the lease has expired, so the holder must
+// managed election it states whether the lease has expired, so the holder must
 // have been silent.
-func (inf *faultInference) inferFromNoLeader(i int, r *journal.Record, g *view.Group) {
+func (inf *faultInference) inferFromNoLeader(i int, r *journal.Record, d *journal.Alert, v *view.View) {
+	g := v.Group(inf.group)
 	c := g.Components[r.Event.Component]
-	if c != nil && c.Term != nil && !c.Term.Released && g.HolderLeft(c.Term) == 0 && g.Policy.Election == policy.Managed {
-		wait := time.Duration(g.Policy.LeaderlessAfter) + time.Duration(g.Policy.Lease.Duration)
-		inf.addSilence(i, c.Term.Candidate, r.Time.Add(-wait))
+	if c == nil || c.Term == nil || c.Term.Released || g.HolderLeft(c.Term) != 0 || g.Policy.Election != policy.Managed {
+		return
+	}
+	if !d.Renewed.IsZero() {
+		inf.addSilence(i, c.Term.Candidate, d.Renewed)
+	} else if !feature.Downtime.In(v.Rules()) {
+		inf.addSilence(i, c.Term.Candidate, r.Time.Add(-time.Duration(g.Policy.LeaderlessAfter+g.Policy.Lease.Duration)))
 	}
 }
 

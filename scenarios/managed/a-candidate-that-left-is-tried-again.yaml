@@ -7,7 +7,7 @@ steps:
   - join:    {candidate: k1, components: [a]}
   - join:    {candidate: k2, components: [a]}
   - advance: 3m
-  - expect:  {view: {a: {phase: granted, candidate: k2}}, alerts: [GrantedUnconfirmed]}
+  - expect:  {view: {a: {phase: granted, candidate: k2}}, alerts: [GrantedUnconfirmed, NoLeader]}
   - leave:   {candidate: k1}
   - join:    {candidate: k1, components: [a]}
   - expect:  {view: {a: {phase: granted, candidate: k1}}}

@@ -8,6 +8,6 @@ steps:
   - join:    {candidate: k2, components: [a]}
   - silent:  k2
   - advance: 2m
-  - expect:  {view: {a: {candidate: k1}}, alerts: [GrantedUnconfirmed]}
+  - expect:  {view: {a: {candidate: k1}}, alerts: [GrantedUnconfirmed, NoLeader]}
   - alive:   k2
   - expect:  {view: {a: {phase: granted, candidate: k2}}}

@@ -16,4 +16,4 @@ steps:
   - advance:  20s
   - expect:   {view: {a: {candidate: k2}}}
   - advance:  1h
-  - expect:   {view: {b: {phase: granted, candidate: k1}}, alerts: [GrantedUnconfirmed]}
+  - expect:   {view: {b: {phase: granted, candidate: k1}}, alerts: [GrantedUnconfirmed, NoLeader]}

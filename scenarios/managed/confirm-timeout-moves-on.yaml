@@ -13,7 +13,7 @@ steps:
   - advance: 50s
   - expect:
       view:    {overlord: {phase: granted, candidate: m-1, session: S1, ready: false, intent: none}}
-      alerts:  []
+      alerts:  [NoLeader]
       without: [yield, revoke, hold, push]
   - advance: 20s
   - expect:

@@ -19,7 +19,7 @@ steps:
       view:      {primary: {phase: confirmed, candidate: tablet-1, yield: {to: tablet-2}}}
       target:    {cm: {primary: {address: "tablet-1:3306"}}}
       decisions: [{yield: {session: S1, to: tablet-2}}]
-  - advance: 40s
+  - advance: 30s
   - expect:
       view:      {primary: {phase: granted, candidate: tablet-2, yield: none, intent: {candidate: tablet-1}}}
       target:    {cm: {primary: {address: "tablet-1:3306"}}}

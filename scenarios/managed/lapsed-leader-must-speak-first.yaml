@@ -21,7 +21,7 @@ steps:
   - alive:   n-1
   - advance: 1m
   - silent:  n-2
-  - advance: 40s
+  - advance: 25s
   - expect:
       view:    {primary: {phase: confirmed, candidate: n-2, session: S2}}
       target:  {cm: {primary: {address: "n-2:5432"}}}
@@ -36,5 +36,5 @@ steps:
   - expect:
       view:      {primary: {phase: granted, candidate: n-1, intent: {candidate: n-2}}}
       target:    {cm: {primary: {address: "n-2:5432"}}}
-      decisions: [{revoke: {session: S2, reason: expired}}, {grant: {candidate: n-1}}, {clear: {name: NoLeader}}]
-      alerts:    []
+      decisions: [{revoke: {session: S2, reason: expired}}, {grant: {candidate: n-1}}]
+      alerts:    [NoLeader]

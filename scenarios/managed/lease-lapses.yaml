@@ -21,7 +21,7 @@ steps:
   - expect:
       view:    {primary: {phase: confirmed, candidate: n-1}}
       without: [yield, grant, revoke]
-  - advance: 40s
+  - advance: 20s
   - expect:
       view:      {primary: {phase: granted, candidate: n-3, intent: {candidate: n-1}}}
       target:    {cm: {primary: {address: "n-1:5432"}}}

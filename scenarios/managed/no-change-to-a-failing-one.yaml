@@ -15,15 +15,15 @@ steps:
   - expect:
       view:      {overlord: {phase: granted, candidate: m-1, session: S1, intent: none}}
       target:    {cm: {overlord: absent}}
-      decisions: [{grant: {candidate: m-1}}, {alert: {name: GrantedUnconfirmed}}]
-      alerts:    [GrantedUnconfirmed]
+      decisions: [{grant: {candidate: m-1}}, {alert: {name: NoLeader}}, {alert: {name: GrantedUnconfirmed}}]
+      alerts:    [GrantedUnconfirmed, NoLeader]
   - advance: 10m
   - expect:
       view:    {overlord: {phase: granted, candidate: m-1, session: S1}}
-      alerts:  [GrantedUnconfirmed]
+      alerts:  [GrantedUnconfirmed, NoLeader]
       without: [yield, hold, revoke, grant, alert, push]
   - health:  {candidate: m-2, status: pass}
   - expect:
       view:      {overlord: {phase: granted, candidate: m-2, intent: none}}
       decisions: [{revoke: {session: S1, reason: confirm-timeout}}, {grant: {candidate: m-2}}, {clear: {name: GrantedUnconfirmed}}]
-      alerts:    []
+      alerts:    [NoLeader]

@@ -7,7 +7,7 @@ steps:
   - confirm: {component: web, session: S1, candidate: node-a, address: "http://node-a"}
   - silent:  node-a
   - pause:   {}
-  - advance: 31s
+  - advance: 29s
   - leave:   {candidate: node-a}
   - advance: 1m
   - expect:

@@ -10,4 +10,4 @@ steps:
   - confirm:  {component: b, session: B1, address: h1}
   - transfer: {component: a, to: k2}
   - advance:  5m
-  - expect:   {view: {b: {phase: confirmed, candidate: k1}}, alerts: [GrantedUnconfirmed, YieldIgnored]}
+  - expect:   {view: {b: {phase: confirmed, candidate: k1}}, alerts: [GrantedUnconfirmed, NoLeader, YieldIgnored]}

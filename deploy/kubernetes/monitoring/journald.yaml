@@ -43,6 +43,14 @@ spec:
             description: >-
               It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
               the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
+        - alert: ElectionConflict
+          expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="ElectionConflict"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The leader of {{ $labels.group }}/{{ $labels.component }} can't be recorded"
+            description: >-
+              An observer has found this lock in a group where journald elects, so its holder is not published. Move the
+              managed components, such as those of `journald run`, to another group, and set `election: external` for this one.
         - alert: GrantedUnconfirmed
           expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
           labels: {severity: warning}

@@ -27,6 +27,9 @@ func (e ending) whileOpen(t *view.Term, data journal.Data) ending {
 	if d, ok := data.(*journal.Release); ok && t.Released && !e.IsReleased {
 		e.Release = shortReason(d.Reason)
 	}
+	if d, ok := data.(*journal.Leave); ok && t.Released && !e.IsReleased {
+		e.Add(&journal.Leave{Reason: shortReason(d.Reason)})
+	}
 	e.IsReleased = t.Released
 	return e
 }

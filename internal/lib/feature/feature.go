@@ -44,4 +44,7 @@ const (
 	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
 	ClockSteps    Feature = 6 // rule ClockStep
 	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
+
+	Failures         Feature = 6 // rules Failure, CrashLoop and Regrant, and NoLeader counts all downtime
+	ElectionConflict Feature = 6 // rule ElectionConflict, and a refused candidate leaves no election behind
 )

@@ -142,6 +142,9 @@ func (m *Model) join(d *journal.Join) string {
 	// By joining, a candidate shows that it has stopped its superseded terms.
 	for _, c := range m.components {
 		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, k.isHolderOf)
+		if t := c.term; t != nil {
+			t.isDisowned = t.Process == k.process() || (t.isDisowned && !k.isHolderOf(t))
+		}
 	}
 	k.components = d.Components
 	k.priority = d.Priority
@@ -191,7 +194,8 @@ func (m *Model) leave(d *journal.Leave) string {
 		}
 		if t := c.term; t != nil && t.Process == p {
 			t.released = t.released || m.isManaged()
-			c.loss.isOrderly = !c.loss.isLapse
+			m.noteStop(c, d.Reason)
+			c.loss.isOrderly = !c.loss.isLapse && !c.loss.isFailure && !c.loss.isLost
 		}
 	}
 	return "applied"

@@ -96,12 +96,15 @@ func (m *Model) grantDecisions(c *component) []string {
 // revokeReason returns the reason to end the open term, or "" if there is none.
 func (m *Model) revokeReason(c *component) string {
 	t := c.term
+	isFirstInGap := c.lastEndedTerm == nil || c.lastEndedTerm.confirmed
 	hasTransfer := m.pendingTransfer(c) != nil || (t.yield != nil && t.yield.transfer != nil)
 	switch {
 	case m.hasLeaseExpired(t):
 		return "expired"
 	case m.hasHolderStopped(t):
 		return "released"
+	case !t.confirmed && t.isDisowned && isFirstInGap && m.hasElapsed(t.beganAt, m.policy.Lease.Duration):
+		return "lost"
 	case !t.confirmed && !hasTransfer && m.hasElapsed(t.beganAt, m.policy.ConfirmWithin):
 		return "confirm-timeout"
 	}

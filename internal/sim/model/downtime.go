@@ -13,6 +13,8 @@ import (
 type loss struct {
 	isOrderly   bool      // the holder has let go by itself
 	isLapse     bool      // the journal shows that its lease has expired
+	isFailure   bool      // it has reported a failure
+	isLost      bool      // it has reported that its lease is lost
 	neededSince time.Time // when the first candidate joined after an orderly end
 }
 
@@ -32,10 +34,13 @@ func (m *Model) isHeld(t *term) bool {
 	return !t.released && !t.wasLeft && !m.candidate(t.Candidate).hasLeft
 }
 
-func (m *Model) needsLeader(c *component) bool { return c.intent != nil || m.hasCandidate(c) }
+func (m *Model) needsLeader(c *component) bool {
+	return c.intent != nil || m.hasCandidate(c) || c.loss.isFailure
+}
 
 // noteLapse dates the downtime by the holder's last renewal.
 func (c *component) noteLapse(renewed time.Time) {
+	c.term.stop(renewed)
 	if t := c.term; c.leaderlessSince.IsZero() {
 		c.leaderlessSince = latestTime(renewed, t.beganAt, t.workingSince)
 	}
@@ -44,10 +49,17 @@ func (c *component) noteLapse(renewed time.Time) {
 // noteLoss notes how a revoke ends the open term.
 func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 	t := c.term
+	if d.Lease == nil {
+		m.noteStop(c, d.Reason)
+	}
 	switch {
 	case d.Lease != nil:
 		c.noteLapse(cmp.Or(d.Lease.Proven, d.Lease.Renewed))
-		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released)
+		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released && !c.loss.isFailure)
+		if !t.released && !c.loss.isOrderly {
+			m.addFailure(c, failure{term: t})
+		}
+	case c.loss.isFailure, c.loss.isLost && t.released:
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
 		c.loss.isOrderly, c.loss.isLapse = true, false
@@ -63,23 +75,37 @@ func (m *Model) hasLease(p Process) bool {
 // overdueSince returns the time from which rule NoLeader counts, or zero.
 func (m *Model) overdueSince(c *component) time.Time {
 	t, since := c.term, c.leaderlessSince
-	isLeftToLease := t != nil && m.isManaged() && m.isHeld(t)
+	isLeftToLease := t != nil && m.isManaged() && m.isHeld(t) && t.confirmed
 	if isLeftToLease || (c.loss.isOrderly && !m.hasCandidate(c)) {
 		since = time.Time{}
 	}
-	if t != nil && m.needsLeader(c) && m.hasLease(t.Process) && m.hasLeaseExpired(t) && (since.IsZero() || m.leaseEnd(t).Before(since)) {
-		since = m.leaseEnd(t)
+	if t != nil && m.needsLeader(c) && m.hasLease(t.Process) && m.hasLeaseExpired(t) {
+		since = earliestTime(since, latestTime(m.leaseEnd(t).Add(-time.Duration(m.policy.Lease.Duration)), t.beganAt, t.workingSince))
 	}
+	since = earliestTime(since, m.crashLoopSince(c, !since.IsZero()))
 	if since.IsZero() {
 		return since
 	}
 	return latestTime(since, c.loss.neededSince)
 }
 
+// earliestTime ignores a zero time.
+func earliestTime(a, b time.Time) time.Time {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
+		return b
+	}
+	return a
+}
+
 // needsNoLeaderAlert reports whether the alert NoLeader should be active.
 func (m *Model) needsNoLeaderAlert(c *component) bool {
 	since := m.overdueSince(c)
-	if raisedSinceGrant := c.alerts["NoLeader"] > c.epoch(); !raisedSinceGrant {
+	t, raised := c.term, c.alerts["NoLeader"]
+	if raised == 0 && t != nil && m.isManaged() && !t.confirmed && since.Before(m.takeoverAt) &&
+		m.now.Sub(earliestTime(t.beganAt, m.takeoverAt.Add(time.Duration(m.policy.LeaderlessAfter)))) < 2*time.Second {
+		return false
+	}
+	if raised <= c.epoch() || (t != nil && !t.hasLapsed && raised < t.confirmSequence) {
 		return m.hasTimedOut(since, m.policy.LeaderlessAfter)
 	}
 

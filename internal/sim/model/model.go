@@ -80,6 +80,7 @@ type component struct {
 	usedAt           time.Time
 	leaderlessSince  time.Time
 	loss             loss
+	failures         []failure // in a row
 	alerts           map[string]uint64
 }
 
@@ -91,6 +92,9 @@ type term struct {
 	beganAt              time.Time
 	endedAt              time.Time
 	workingSince         time.Time
+	stoppedAt            time.Time
+	confirmSequence      uint64
+	isDisowned           bool       // its holder has joined again since the grant
 	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
 	wasLeft              bool       // its candidate has left a managed group, perhaps as a later process
 	endReason            string     // the reason why it ended

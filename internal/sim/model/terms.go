@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -61,7 +62,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	}
 
 	if !m.isManaged() {
-		c.loss = loss{}
+		c.loss, t.workingSince = loss{}, m.now
 	}
 	c.transfer = nil
 	c.term = t
@@ -102,6 +103,9 @@ func (c *component) epoch() uint64 {
 // to confirm, has to wait before it may lead again.
 func (m *Model) endTerm(c *component, reason string) {
 	t := c.term
+	if _, hasWorked := m.workTime(t); hasWorked && !c.hasFailed(t) {
+		c.failures = nil
+	}
 	t.endedAt = m.now
 	t.endReason = reason
 	c.term = nil
@@ -151,10 +155,10 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 		return "duplicate"
 	}
 
-	if !granted.confirmed && !granted.hasLapsed && m.isHeld(granted) {
+	if !granted.confirmed && !granted.hasLapsed && m.isHeld(granted) && m.isManaged() {
 		granted.workingSince = m.now
 	}
-	granted.confirmed = true
+	granted.confirmed, granted.confirmSequence = true, cmp.Or(granted.confirmSequence, m.sequence)
 	c.intent = info
 	clear(c.failedToConfirm)
 	return "applied"
@@ -178,6 +182,7 @@ func (m *Model) release(c *component, d *journal.Release) string {
 		return "duplicate"
 	}
 	granted.released = true
+	m.noteStop(c, d.Reason)
 	return "applied"
 }
 

@@ -104,8 +104,8 @@ func (e *Elector) Open(ctx context.Context, checks map[string]report.Check) cont
 }
 
 // Close ends the candidacy. Set release only if the work is known to have
-// stopped. After a loss it waits for no server.
-func (e *Elector) Close(release bool) {
+// stopped, and failure if it has ended unasked. After a loss it waits for no server.
+func (e *Elector) Close(release bool, failure error) {
 	e.stopWork()
 	e.campaign.Lock()
 	defer e.campaign.Unlock()
@@ -127,7 +127,7 @@ func (e *Elector) Close(release bool) {
 	}
 	farewell, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	e.reporter.Leave(farewell, release)
+	e.reporter.Leave(farewell, release, failure)
 	e.tasks.Wait()
 }
 

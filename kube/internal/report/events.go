@@ -110,16 +110,20 @@ func (r *Reporter) reportHealth(ctx context.Context) error {
 	return nil
 }
 
-func (r *Reporter) farewell(hasStopped bool) (events []object) {
+func (r *Reporter) farewell(hasStopped bool, failure error) (events []object) {
 	reason := "shutdown"
 	if r.order.Load() != nil {
 		reason = "yielded"
 	}
-	if hasStopped {
+	end := "revoke"
+	if failure != nil {
+		end, reason = "release", "failed: "+reasonOf(failure) // the term stays open for as long as its Lease
+	}
+	if hasStopped || (failure != nil && r.config.IsHeld()) {
 		if r.known.granted == 0 {
 			events = r.termEvents()
 		}
-		events = append(events, r.event("revoke", time.Now(), object{"session": r.known.session, "reason": reason}))
+		events = append(events, r.event(end, time.Now(), object{"session": r.known.session, "reason": reason}))
 	}
 	return append(events, r.event("leave", time.Now(), object{"reason": reason}))
 }

@@ -175,8 +175,8 @@ func (r *Reporter) step(ctx context.Context) error {
 }
 
 // Leave reports the end of the process and, if its work has stopped, of its term.
-// Call it after Run has returned.
-func (r *Reporter) Leave(ctx context.Context, hasStopped bool) {
+// failure is the error that has ended the work, or nil. Call it after Run has returned.
+func (r *Reporter) Leave(ctx context.Context, hasStopped bool, failure error) {
 	if r.client == nil {
 		return
 	}
@@ -185,7 +185,7 @@ func (r *Reporter) Leave(ctx context.Context, hasStopped bool) {
 		return // it has never tried to join, or has no time
 	}
 
-	events := r.farewell(hasStopped)
+	events := r.farewell(hasStopped, failure)
 	var err error
 	for range r.client.servers {
 		if _, err = r.send(ctx, events...); err == nil {

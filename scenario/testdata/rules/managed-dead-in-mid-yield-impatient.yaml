@@ -15,4 +15,4 @@ steps:
   - advance: 23s
   - expect: {decisions: [], alerts: []}
   - advance: 10s
-  - expect: {decisions: [{revoke: {session: S1, reason: expired}}, {grant: {candidate: m-2}}], alerts: []}
+  - expect: {decisions: [{revoke: {session: S1, reason: expired}}, {grant: {candidate: m-2}}, {alert: {name: NoLeader}}], alerts: [NoLeader]}

@@ -31,10 +31,10 @@ func Notify(c chan<- os.Signal) {
 
 // Run runs the command until it ends, ctx ends or the lease runs low. It returns the
 // exit code when all of its processes have ended.
-func (j *Job) Run(ctx context.Context) (int, error) {
+func (j *Job) Run(ctx context.Context) (Exit, error) {
 	guard, orders, reports, err := j.startGuard()
 	if err != nil {
-		return 0, fmt.Errorf("start the guard of the command: %w", err)
+		return Exit{}, fmt.Errorf("start the guard of the command: %w", err)
 	}
 	done := make(chan struct{})
 	var feeder sync.WaitGroup
@@ -57,7 +57,7 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	for signalAll(int(group), syscall.SIGKILL) {
 		time.Sleep(stoppingCheckEvery)
 	}
-	return 128 + int(syscall.SIGKILL), fmt.Errorf("%w: its guard has ended: %w", ErrStopped, err)
+	return killedBy(syscall.SIGKILL), fmt.Errorf("%w: its guard has ended: %w", ErrStopped, err)
 }
 
 func (j *Job) startGuard() (guard *exec.Cmd, orders, reports *os.File, err error) {
@@ -114,7 +114,7 @@ func Guard(command []string) error {
 	t, err := startTree(command)
 	if err != nil {
 		report(int32(0))
-		report(outcome{Code: exitCannotRun})
+		report(outcome{Exit: Exit{Code: exitCannotRun}})
 		return err
 	}
 	report(int32(t.pid))
@@ -127,7 +127,7 @@ func Guard(command []string) error {
 		}
 	}()
 	result := supervise(t, first, orders)
-	passTerminal(t.pid, t.callersGroup)
+	result.Exit.Interrupted = passTerminal(t.pid, t.callersGroup) && result.Exit.Code == killedBy(syscall.SIGINT).Code
 	report(result)
 	return nil
 }

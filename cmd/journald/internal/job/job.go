@@ -13,6 +13,7 @@ package job
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"syscall"
 	"time"
@@ -48,17 +49,34 @@ type order struct {
 	Stops          bool  // Signal goes to all processes, and begins the grace
 }
 
-// outcome is the supervisor's last word.
-type outcome struct {
-	Code    int32 // as a shell reports it
-	Stopped bool  // by a deadline
+// Exit tells how a command has ended.
+type Exit struct {
+	Code        int32 // as a shell reports it
+	Signal      int32 // that has killed it, or 0
+	Interrupted bool  // by Ctrl-C at its terminal
 }
 
-func (o outcome) result() (int, error) {
-	if o.Stopped {
-		return int(o.Code), ErrStopped
+// String returns what the command did, such as "exited with code 3".
+func (e Exit) String() string {
+	if e.Signal != 0 {
+		return "was killed by " + signalName(syscall.Signal(e.Signal))
 	}
-	return int(o.Code), nil
+	return fmt.Sprint("exited with code ", e.Code)
+}
+
+func killedBy(s syscall.Signal) Exit { return Exit{Code: 128 + int32(s), Signal: int32(s)} }
+
+// outcome is the supervisor's last word.
+type outcome struct {
+	Exit    Exit
+	Stopped bool // by a deadline
+}
+
+func (o outcome) result() (Exit, error) {
+	if o.Stopped {
+		return o.Exit, ErrStopped
+	}
+	return o.Exit, nil
 }
 
 // order leaves the command the last third of its lease to stop, less a margin for the kill.

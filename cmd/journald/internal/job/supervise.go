@@ -57,6 +57,6 @@ func supervise(t *tree, last order, orders <-chan order) (result outcome) {
 		case <-time.After(wait):
 		}
 	}
-	result.Code = int32(t.code)
+	result.Exit = t.exit
 	return result
 }

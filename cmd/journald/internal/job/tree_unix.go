@@ -3,6 +3,7 @@
 package job
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -20,7 +21,7 @@ type tree struct {
 	changed      chan os.Signal
 
 	hasExited bool // the command itself
-	code      int
+	exit      Exit
 }
 
 func startTree(command []string) (*tree, error) {
@@ -60,9 +61,9 @@ func (t *tree) poll() (isGone bool) {
 			return false
 		case pid != t.pid:
 		case status.Exited():
-			t.hasExited, t.code = true, status.ExitStatus()
+			t.hasExited, t.exit = true, Exit{Code: int32(status.ExitStatus())}
 		case status.Signaled():
-			t.hasExited, t.code = true, 128+int(status.Signal())
+			t.hasExited, t.exit = true, killedBy(status.Signal())
 		case status.StopSignal() == syscall.SIGTSTP: // Ctrl-Z would leave a leader that does nothing
 			t.signalAll(syscall.SIGCONT)
 		}
@@ -76,6 +77,8 @@ func (t *tree) signal(s syscall.Signal) {
 }
 
 func (t *tree) signalAll(s syscall.Signal) { signalAll(t.pid, s) }
+
+func signalName(s syscall.Signal) string { return cmp.Or(unix.SignalName(s), s.String()) }
 
 // hasTerminal reports whether standard input is a terminal with this group in its foreground.
 func hasTerminal(group int) bool {

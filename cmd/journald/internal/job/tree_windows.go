@@ -23,17 +23,17 @@ type tree struct {
 	changed chan struct{} // closed at the command's end
 
 	hasExited bool
-	code      int
+	exit      Exit
 }
 
 // Run runs the command until it ends, ctx ends or the lease runs low. It returns the
 // exit code when all of its processes have ended.
-func (j *Job) Run(ctx context.Context) (code int, err error) {
+func (j *Job) Run(ctx context.Context) (exit Exit, err error) {
 	command := exec.CommandContext(context.WithoutCancel(ctx), j.Command[0], j.Command[1:]...)
 	command.Env, command.Stdin, command.Stdout, command.Stderr = j.Env, os.Stdin, os.Stdout, os.Stderr
 	job, err := program.StartJob(command)
 	if err != nil {
-		return 0, fmt.Errorf("start %s: %w", j.Command[0], err)
+		return Exit{}, fmt.Errorf("start %s: %w", j.Command[0], err)
 	}
 
 	exited, done, orders := make(chan struct{}), make(chan struct{}), make(chan order)
@@ -50,17 +50,17 @@ func (j *Job) Run(ctx context.Context) (code int, err error) {
 			}
 		})
 	})
-	code, err = supervise(&tree{job: job, command: command, changed: exited}, j.order(), orders).result()
+	exit, err = supervise(&tree{job: job, command: command, changed: exited}, j.order(), orders).result()
 	close(done)
 	tasks.Wait()
-	return code, errors.Join(err, windows.CloseHandle(job))
+	return exit, errors.Join(err, windows.CloseHandle(job))
 }
 
 // poll reports whether no process is left.
 func (t *tree) poll() (isGone bool) {
 	select {
 	case <-t.changed:
-		t.changed, t.hasExited, t.code = nil, true, t.command.ProcessState.ExitCode()
+		t.changed, t.hasExited, t.exit = nil, true, Exit{Code: int32(t.command.ProcessState.ExitCode())}
 	default:
 	}
 	var counts struct { // JOBOBJECT_BASIC_ACCOUNTING_INFORMATION
@@ -83,6 +83,8 @@ func (t *tree) signalAll(s syscall.Signal) {
 }
 
 func (*tree) signal(syscall.Signal) {}
+
+func signalName(s syscall.Signal) string { return s.String() }
 
 // Notify does nothing, since Windows has no signals to pass on.
 func Notify(chan<- os.Signal) {}

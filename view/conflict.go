@@ -1,0 +1,53 @@
+package view
+
+import (
+	"cmp"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A group has either managed or external elections. This file handles those who bring the other kind.
+
+// refuseExternalGrant refuses a grant in a managed group. A service gets that verdict as its
+// answer, but nobody would see an observer's, so it raises an alert (rule ElectionConflict).
+func (f *recordApplier) refuseExternalGrant(d *journal.Grant) Result {
+	s, t := f.component.endedSession(d.Session), f.component.Term
+	wasTerm := (s != nil && s.hadTerm()) || (t != nil && t.Session == d.Session)
+	if f.group.has(feature.ElectionConflict) && f.record.Event.Role() == journal.RoleObserver && !wasTerm {
+		f.component.mutableHandover().Conflict = d.Session
+	}
+	return f.result(Invalid, "the group's election is managed: the projector grants")
+}
+
+// endConflict is called when a refused session has ended, or has become a term after all.
+func (c *Component) endConflict(session string) {
+	if c.Handover != nil && c.Handover.Conflict == session {
+		c.Handover.Conflict = ""
+	}
+}
+
+func (d *decider) updateElectionConflictAlert() {
+	if d.component.handoverState().Conflict == "" || d.group.Policy.Election != policy.Managed {
+		d.clearAlert(alertElectionConflict, "the lock is free, or the group's election is external", 0)
+		return
+	}
+	d.raiseAlert(alertElectionConflict, 0, func() string {
+		return "its lock has a holder, but journald elects in the group " + d.group.Name + " and so can't record or publish that leader; " +
+			"move the managed components to another group, and set election: external for this one"
+	})
+}
+
+// endRefusedElections ends the elections that exist only through a leaving
+// candidate which has asked in vain for a managed group.
+func (f *recordApplier) endRefusedElections(k *Candidate) {
+	if !k.AsksManaged || f.group.Policy.Election == policy.Managed {
+		return
+	}
+	for _, name := range k.Components {
+		if c := f.group.Components[name]; c.Epoch == 0 && !c.HasCandidates() && c.observedLock() == nil && !c.hasObserverNotes() {
+			c.mutableHandover().EndedAt = cmp.Or(c.LeaderlessSince, f.view.time)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// failureSeries describes the terms of a component that have failed in a row, each but the first soon
+// after its start. Their gaps may be short, but no work gets done between them (rule CrashLoop).
+type failureSeries struct {
+	Since  time.Time `json:"since"` // the start of the first gap
+	Last   time.Time `json:"last"`
+	Epoch  uint64    `json:"epoch"` // of the last term
+	Count  int       `json:"count"`
+	Report string    `json:"report,omitzero"` // the last failure in words, unless it was a lapse
+}
+
+// maxSettleTime is the longest time for which a term must work to end a crash loop.
+const maxSettleTime = 10 * time.Second
+
+func (g *Group) settleTime() time.Duration {
+	return min(maxSettleTime, time.Duration(g.Policy.LeaderlessAfter))
+}
+
+// isLoop takes one more lapse than reported failures, since one outage may end two leases.
+func (s *failureSeries) isLoop() bool {
+	return s != nil && (s.Count > 2 || (s.Count == 2 && s.Report != ""))
+}
+
+// workTime returns for how long the holder of a stopped term is known to have worked.
+func (t *Term) workTime() time.Duration {
+	if t.Began == 0 {
+		return 0
+	}
+	return t.StoppedAt().Sub(t.Began.time())
+}
+
+// noteStopReason takes the holder's own reason for the stop of the open term (rule Failure).
+func (f *recordApplier) noteStopReason(c *Component, reason string) {
+	if !f.group.has(feature.Failures) {
+		return
+	}
+	v := Vacancy{End: journal.EndFailed, RecordedAt: f.view.time, NeededSince: c.Vacancy().NeededSince}
+	switch {
+	case journal.IsFailure(reason):
+		f.countFailure(c, c.Term.Candidate+" "+truncate(strings.TrimSpace(reason)))
+	case reason == reasonLockLost && c.Term.Released && c.Vacancy().End == "":
+		v.End = journal.EndLapsed
+	default:
+		return
+	}
+	if c.Vacancy().StoppedBy.IsZero() {
+		c.mutableHandover().Vacancy = new(v)
+	}
+}
+
+// countFailure adds the open term, which has stopped, to the component's series.
+func (f *recordApplier) countFailure(c *Component, report string) {
+	h, t := c.mutableHandover(), c.Term
+	if h.Failures != nil && h.Failures.Epoch == t.Epoch {
+		return
+	}
+	if h.Failures == nil || t.workTime() >= f.group.settleTime() {
+		h.Failures = &failureSeries{Since: t.StoppedAt()}
+	}
+	s := h.Failures
+	s.Last, s.Epoch, s.Report = t.StoppedAt(), t.Epoch, report
+	s.Count++
+}
+
+// noteRevokeReason takes the reason of the open term's revoke.
+func (f *recordApplier) noteRevokeReason(d *journal.Revoke) {
+	c := f.component
+	f.noteStopReason(c, d.Reason)
+	if d.Lease != nil && f.group.has(feature.Failures) && !c.Term.Released && c.Vacancy().End != journal.EndReleased {
+		f.countFailure(c, "")
+	}
+}
+
+// endFailureSeries is called at the end of the open term. One that has worked and not failed ends the series.
+func (c *Component) endFailureSeries() {
+	if h := c.Handover; h != nil && h.Failures != nil && h.Failures.Epoch != c.Term.Epoch && c.Term.Began != 0 {
+		h.Failures = nil
+	}
+}
+
+// hasReportedLoss reports whether the gap has begun with a holder's report of a failure or of a lost lease.
+func (f *recordApplier) hasReportedLoss() bool {
+	c, v := f.component, f.component.Vacancy()
+	isLost := v.End == journal.EndLapsed && v.StoppedBy.IsZero() && c.Term.Released
+	return f.group.has(feature.Failures) && (v.End == journal.EndFailed || isLost)
+}
+
+// crashLoopSince returns the start of the crash loop that counts for rule NoLeader, or zero.
+func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
+	g, c, s := d.group, d.component, d.component.handoverState().Failures
+	if !s.isLoop() || !c.needsLeader() {
+		return time.Time{}
+	}
+	if t := c.Term; t != nil && t.Epoch != s.Epoch && t.Began != 0 {
+		hasSettled := t.workTime() >= g.settleTime() || (t.Stopped == 0 && d.deadlinePassed(t.Began.time().Add(g.settleTime())))
+		if hasSettled {
+			return time.Time{}
+		}
+	}
+	// A term that works may be the recovery, so the alert does not become due during it.
+	if isLeaderless || isAlertActive(c.Alerts, alertNoLeader) || s.Last.Sub(s.Since) >= time.Duration(g.Policy.LeaderlessAfter) {
+		return s.Since
+	}
+	return time.Time{}
+}
+
+// describeOutage returns the reason of the alert NoLeader.
+func (c *Component) describeOutage(since time.Time) string {
+	s, text := c.handoverState().Failures, "nobody has led since "+formatTime(since)
+	isLoop := s.isLoop() && since.Before(s.Last)
+	if isLoop {
+		text = fmt.Sprintf("%d terms in a row have failed since %s", s.Count, formatTime(s.Since))
+	}
+	if s != nil && s.Report != "" && (isLoop || c.Vacancy().End == journal.EndFailed) {
+		text += "; " + s.Report
+	}
+	return text
+}
