@@ -75,6 +75,15 @@ func (r *Recorder) recordUnknownPeriod(ctx context.Context, key Key, p view.Peri
 	return r.endUnknown(ctx, key, p.Until)
 }
 
+// RecordBreak records a time in which a holder has missed its renewals, but kept its lock. One that
+// reports its own terms tells whether it has paused.
+func (r *Recorder) RecordBreak(ctx context.Context, key Key, p view.Period) error {
+	if last, err := r.loadElectionState(ctx, key); err != nil || last.hasOtherPublisher || last.session == "" {
+		return err
+	}
+	return r.recordUnknownPeriod(ctx, key, p, "its holder missed its renewals for so long that it may have paused")
+}
+
 // IsUnknown reports whether the journal states that a leader is not known.
 func (r *Recorder) IsUnknown(key Key) bool { return !r.unknown(key).since.IsZero() }
 

@@ -39,6 +39,7 @@ type lock struct {
 	renewedAt        time.Time     // best estimate of when it was written, see writtenAt
 	skew             time.Duration // renewedAt minus the time that the holder has stated
 	interval         time.Duration // between its holder's last two renewals, or 0
+	pace             time.Duration // the same by the holder's own clock
 	lapsed           bool          // the lock was not renewed for its duration
 
 	// maybeExpired is set if the lock looked expired when it was loaded. Its holder

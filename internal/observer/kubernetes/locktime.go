@@ -199,8 +199,8 @@ func (l *lock) hasImpossibleTime(next *lockrecord.Record, arrived time.Time) boo
 // storeRenewal makes the next version the current one, with its times.
 func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delivery) {
 	isNew, isSameHolder := l.renewalArrivedAt.IsZero(), next.Holder == l.record.Holder
-	if l.interval = 0; isSameTerm(&l.record, next) && l.isHeld() {
-		l.interval = written.Sub(l.renewedAt)
+	if l.interval, l.pace = 0, 0; isSameTerm(&l.record, next) && l.isHeld() {
+		l.interval, l.pace = written.Sub(l.renewedAt), l.statedRenewalInterval(next)
 	}
 	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
 	l.isSaved = d.mode == savedRevisionList

@@ -74,6 +74,29 @@ func TestTakingAValidLockIsAnOverlap(t *testing.T) {
 	})
 }
 
+// client-go gives up after its renewDeadline, and may then take up the same Lease again.
+func TestLongBreakInTheRenewalsIsNotKnown(t *testing.T) {
+	for name, c := range map[string]struct {
+		waits []int
+		want  []string
+	}{
+		"a long break":   {[]int{2, 2, 13, 2}, []string{"unobserved 0s"}},
+		"a short break":  {[]int{2, 2, 8, 2}, nil},
+		"a slow elector": {[]int{10, 10, 13, 2}, nil},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			server, j := newVirtualServer(), observertest.InMemory(t)
+			server.observe(t, j)
+			acquired := time.Now()
+			for _, wait := range c.waits {
+				server.write("lock", heldBy("a", acquired, time.Now()))
+				sleep.For(t.Context(), time.Duration(wait)*time.Second)
+			}
+			require.Equal(t, c.want, periods(t, j), name)
+		})
+	}
+}
+
 func TestOtherChangeOfTheObjectIsNoRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server, j := newVirtualServer(), observertest.InMemory(t)

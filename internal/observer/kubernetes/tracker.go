@@ -260,6 +260,7 @@ func (t *lockTracker) applyVersion(
 	}
 	c.end, c.renewed = l.orderlyEnd(next.Holder != ""), l.renewalBeforeLateRelease(next, written)
 	defer t.noteVersion(l, next, written, c.at)()
+	defer t.noteBreak(l, l.breakBefore(next, written, how))
 	l.storeRenewal(next, written, d)
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)
