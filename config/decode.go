@@ -10,6 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"github.com/leadership-journal/journald/internal/lib/duration"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -282,7 +283,7 @@ func integer(n *ast.IntegerNode) (int64, bool) {
 func (d *decoder) text(n ast.Node, key string, target encoding.TextUnmarshaler) {
 	switch n.(type) {
 	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode:
-		if err := target.UnmarshalText([]byte(n.GetToken().Value)); err != nil {
+		if err := setText(target, n.GetToken().Value); err != nil {
 			d.fail(n, key, "%s", err)
 		}
 	default:
@@ -379,4 +380,14 @@ func join(key, name string) string {
 		return name
 	}
 	return key + "." + name
+}
+
+// setText calls UnmarshalText. A duration may also have days and weeks.
+func setText(target encoding.TextUnmarshaler, text string) error {
+	if _, isDuration := target.(*policy.Duration); isDuration {
+		if d, err := duration.Parse(text); err == nil {
+			text = d.String()
+		}
+	}
+	return target.UnmarshalText([]byte(text))
 }

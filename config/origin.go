@@ -178,7 +178,7 @@ func (d *decoder) set(key string, v reflect.Value, text string, from Origin) {
 func parse(v reflect.Value, text string) error {
 	switch x := v.Addr().Interface().(type) {
 	case encoding.TextUnmarshaler:
-		return x.UnmarshalText([]byte(text))
+		return setText(x, text)
 	case json.Unmarshaler:
 		return x.UnmarshalJSON([]byte(strconv.Quote(text)))
 	case *[]string:

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
@@ -65,13 +63,10 @@ func (p *Projector) dateKill(ctx context.Context, t *supersededTerm) {
 		}
 		if s := c.SupersededAfter(since); s != nil && s.Epoch == t.epoch {
 			// A holder that is only cut off from journald may have worked until the next grant.
-			gap = &journal.Watch{Target: proofsPosition, Gap: true, Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed}
+			gap = &journal.Watch{Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed}
 		}
 	})
 	if gap != nil {
-		p.appendBatch(ctx, Batch{Events: []journal.Event{{
-			ID: uuid.NewString(), Source: journal.RoleProjector.Source(p.cfg.Instance), Time: time.Now().UTC(),
-			Group: t.holder.Group, Component: t.component, Data: gap,
-		}}})
+		p.appendBatch(ctx, Batch{Events: []journal.Event{p.lapseEvent(t.holder.Group, t.component, gap)}})
 	}
 }

@@ -171,7 +171,8 @@ type Projector struct {
 	viewChanged        chan struct{} // closed and replaced after each batch of records
 	renewals           renewalLog
 	allProvenUntil     time.Time // all holders ran until then, see shareProofs
-	logEndAtStart      uint64    // newest sequence in the log when Run began
+	lateStops          []lateStop
+	logEndAtStart      uint64 // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
@@ -338,6 +339,7 @@ func (p *Projector) Run(ctx context.Context) error {
 	p.spawn(func() { p.dropKeys(ctx) })
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
+		p.spawn(func() { p.recordLapses(ctx) })
 	}
 	if p.cfg.Alive != nil && p.cfg.Positions != nil {
 		p.spawn(func() { p.shareProofs(ctx, logEnd) })
@@ -502,6 +504,7 @@ func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Recor
 			}
 		}
 		p.verdicts.add(r.Sequence, result)
+		p.noteLateStops(r, result)
 		p.renewals.recordApplied(r, result, p.lastRecordReceivedAt)
 		if d, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied {
 			p.forget(r, d)

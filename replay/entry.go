@@ -112,6 +112,7 @@ const (
 
 	kindTermBegan    = "term"          // a candidate was granted leadership
 	kindTermEnded    = "ended"         // a term was revoked or superseded
+	kindLateTerm     = "late-term"     // a term was reported after its successor
 	kindCause        = "cause"         // an observer has found why a term ended
 	kindOverlap      = "overlap"       // a term began before the last one ended
 	kindOverlapEnded = "overlap-ended" // the older term was revoked
@@ -138,7 +139,7 @@ const (
 // EntryKinds returns all kinds that an entry may have.
 func EntryKinds() []string {
 	return []string{
-		kindTermBegan, kindConfirmed, kindTermEnded, kindCause,
+		kindTermBegan, kindConfirmed, kindTermEnded, kindLateTerm, kindCause,
 		Gap, Unconfirmed, Unobserved, kindOverlap, kindOverlapEnded,
 		kindRetry, kindReady, kindReleased, kindWithdrawn,
 		kindPublished, kindPushFailed, kindRepaired, kindDrift,

@@ -1,9 +1,9 @@
 package replay
 
 import (
-	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -16,20 +16,5 @@ import (
 // alert minus leaderlessAfter. The result is also zero if the view shows the
 // component without a leader for another reason.
 func LeaseExpiredSince(g *view.Group, c *view.Component) time.Time {
-	if c.Term == nil || (!c.LeaderlessSince.IsZero() && !c.Term.HasLapsed()) {
-		return time.Time{}
-	}
-
-	// The epoch is the sequence at which the term began, so this skips an
-	// alert that is left over from before the term.
-	i := slices.IndexFunc(c.Alerts, func(a view.Alert) bool {
-		return a.Name == "NoLeader" && a.Sequence > c.Term.Epoch
-	})
-	if c.Term.HasLapsed() {
-		return c.Vacancy().StoppedBy
-	}
-	if i < 0 || (c.Handover != nil && c.Handover.Failures != nil) { // the alert may be about a crash loop
-		return time.Time{}
-	}
-	return c.Alerts[i].Since.Add(-time.Duration(g.Policy.LeaderlessAfter))
+	return tracker.LeaseExpiredSince(g, c)
 }

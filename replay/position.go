@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/duration"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -48,6 +49,9 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	if strings.HasPrefix(text, "-") {
 		var offset time.Duration
 		offset, err = time.ParseDuration(text)
+		if long, longErr := duration.Parse(text[1:]); err != nil && longErr == nil && long > 0 { // such as -30d
+			offset, err = -long, nil
+		}
 		at = now.Add(offset)
 	}
 	if err != nil {

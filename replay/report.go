@@ -1,11 +1,9 @@
 package replay
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
-	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
@@ -16,9 +14,8 @@ import (
 // totals.
 //
 // The record alone does not tell the whole story. A single grant, for example,
-// may end the previous term, begin a new one, and close a gap (a period without
-// a leader). Such changes are found by comparing t.stateBeforeRecord with the
-// view. Events that speak for themselves, such as an alert, go to
+// may end the previous term, begin a new one, and close a gap. The tracker finds
+// such changes. Events that speak for themselves, such as an alert, go to
 // reportAppliedRecord.
 //
 // Records before the requested range pass through here too, to keep the state
@@ -49,34 +46,24 @@ func (t *Timeline) reportRecord(r *journal.Record, result view.Result) {
 	}
 
 	if c := result.Component; c != nil {
-		t.reportTerm(r, state, c)
+		change := state.track.Update(&t.step, c)
+		t.reportUnknown(state, change.Unknown)
+		t.reportTerm(r, state, c, &change)
 		t.reportTermOverlaps(r, state, result)
-		t.updateGap(state, c)
-		t.reportLateGap(state, result.LateGap)
+		t.reportPeriods(state, c, &change)
 	}
 	if result.Verdict == view.Applied {
 		t.reportAppliedRecord(r, state, result)
 	}
 	t.reportAnomaly(result)
-
-	// A join or leave may open or close a gap in any of the candidate's
-	// components.
-	switch d := r.Event.Data.(type) {
-	case *journal.Join:
-		t.updateGaps(result.Group, d.Candidate, d.Components)
-	case *journal.Leave:
-		t.updateGaps(result.Group, d.Candidate, nil)
-	case *journal.Forget:
+	t.followOthers(result.Component)
+	if _, ok := r.Event.Data.(*journal.Forget); ok {
 		t.forget(state, result)
 	}
 }
 
-// forget ends the gaps of components that have lost their candidates, and drops a state
-// that the summary does not need.
+// forget drops a state that the summary does not need.
 func (t *Timeline) forget(state *componentState, result view.Result) {
-	for _, c := range result.Concerned {
-		t.updateGap(t.componentStateOf(state.Group, c.Name), c)
-	}
 	if !result.Component.IsForgotten() && !result.Group.IsForgotten() {
 		return
 	}
@@ -101,23 +88,20 @@ func (t *Timeline) reportIgnoredRecord(r *journal.Record, state *componentState,
 
 // reportTerm reports changes of the component's term and of its intent, the
 // leader info that clients should see.
-func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.Component) {
+func (t *Timeline) reportTerm(r *journal.Record, state *componentState, c *view.Component, change *tracker.Change) {
 	if isConfirmOf(c.Term, r) {
 		state.confirmAttempts++
 	}
 
 	before := &t.stateBefore
-	isRenamed := before.term != nil && c.Term != nil && c.Term.Continues(before.term.Epoch)
-	if isRenamed && before.termConfirmed && t.hasReachedRange {
+	if change.Renamed && before.termConfirmed && t.hasReachedRange {
 		state.Confirmed-- // the same holding is confirmed again
 	}
-	if !isSameTerm(before.term, c.Term) && !isRenamed {
-		if before.term != nil {
-			t.reportTermEnded(r, state)
-		}
-		if c.Term != nil {
-			t.reportTermBegan(state, c.Term)
-		}
+	if change.Ended != nil {
+		t.reportTermEnded(state, change.Ended)
+	}
+	if change.Began {
+		t.reportTermBegan(state, c.Term)
 	}
 
 	hasNewIntent := c.Intent != nil &&
@@ -143,62 +127,36 @@ func isSameTerm(a, b *view.Term) bool {
 	return a != nil && b != nil && a.Epoch == b.Epoch
 }
 
-func (t *Timeline) reportTermEnded(r *journal.Record, state *componentState) {
-	term, reason := t.stateBefore.term, "superseded"
-	if d, ok := r.Event.Data.(*journal.Revoke); ok {
-		reason = d.Reason
-	} else if t.stateBefore.isFromBackup {
-		reason = view.RestoreReason
-	}
+func (t *Timeline) reportTermEnded(state *componentState, term *tracker.Term) {
 	if !t.stateBefore.termConfirmed {
-		t.reportUnconfirmedPeriod(state, term, t.reportTime())
+		t.reportUnconfirmedPeriod(state, t.stateBefore.term, t.reportTime())
 	}
-
-	// The holder stopped leading some time before journald revoked its
-	// expired lease. Older versions did not record the last renewal, so the
-	// length of that gap is unknown.
-	revokedOnExpiry := reason == "expired" && t.stateBefore.isProjectorGrantOrRevoke
-	if t.hasReachedRange && revokedOnExpiry && r.Event.Data.(*journal.Revoke).Lease == nil {
+	if term.Ending.IsUnmeasured && t.hasReachedRange {
 		state.Unmeasured++
-	}
-
-	ended := t.eventOccurredAt
-	if stopped := term.StoppedAt(); !stopped.IsZero() {
-		ended = stopped
-		t.countUnmeasured(r, state, term)
+		state.unmeasuredEpoch = term.Epoch
 	}
 	if !t.shouldEmitEntries() || !t.isKindSelected(kindTermEnded) {
 		return
 	}
-	ending := words.Ending{Yield: YieldCause(term), IsReleased: term.Released, Release: state.releaseReason}
-	if ending.Add(r.Event.Data); term.Yield != nil {
-		ending.YieldReason = term.Yield.Reason
+	reason := term.Ending.Reason
+	if reason == words.Superseded && t.stateBefore.isFromBackup {
+		reason = view.RestoreReason
 	}
 	t.emitEntry(kindTermEnded, Entry{
-		Cause:     new(ending.Cause()),
+		Cause:     new(term.Ending.Cause()),
 		Candidate: term.Candidate,
 		Session:   term.Session,
 		Epoch:     term.Epoch,
 		Reason:    reason,
 		Causes:    t.stateBefore.decisionCauses,
 		Since:     term.Since,
-		Lasted:    policy.Duration(max(ended.Sub(term.Since), 0)),
+		Lasted:    policy.Duration(max(term.Until.Sub(term.Since), 0)),
 	})
 }
 
 // YieldCause returns why the holder of a term was told to step down, see [words.Ending].
 func YieldCause(t *view.Term) string {
-	switch y := t.Yield; {
-	case y == nil:
-		return ""
-	case y.Balances:
-		return words.Balance
-	case y.Ordered:
-		return words.Transfer
-	case t.Notes != nil && t.Notes.Exclusion != 0:
-		return words.Excluded
-	}
-	return words.Unhealthy
+	return tracker.YieldCause(t)
 }
 
 // reportCause reports what an observer has found out about the end of a term.
@@ -209,24 +167,8 @@ func (t *Timeline) reportCause(c *view.Component, d *journal.TermCause) {
 	}
 }
 
-// countUnmeasured counts a term if its holder has stopped at an unknown time: the
-// store does not tell, or only the successor has reported.
-func (t *Timeline) countUnmeasured(r *journal.Record, state *componentState, term *view.Term) {
-	switch d := r.Event.Data.(type) {
-	case *journal.Revoke:
-		if d.End == journal.EndUnmeasured || state.gapVacancy.End == journal.EndUnmeasured {
-			t.incrementIfInRange(&state.Unmeasured)
-		}
-	case *journal.Grant:
-		if !term.Released && d.Candidate != term.Candidate && t.hasReachedRange {
-			state.Unmeasured++
-			state.unmeasuredEpoch = term.Epoch
-		}
-	}
-}
-
 func (t *Timeline) reportTermBegan(state *componentState, term *view.Term) {
-	state.confirmAttempts, state.releaseReason = 0, ""
+	state.confirmAttempts = 0
 	t.incrementIfInRange(&state.Terms)
 	t.emitEntry(kindTermBegan, Entry{
 		Candidate: term.Candidate,
@@ -300,202 +242,6 @@ func (t *Timeline) reportTermOverlaps(r *journal.Record, state *componentState, 
 	state.termOverlaps = slices.Clone(overlaps)
 }
 
-// updateGap reports a gap that ended with the record, and starts one that began
-// with it.
-func (t *Timeline) updateGap(state *componentState, c *view.Component) {
-	since := t.leaderlessSince(state, c)
-	switch {
-	case state.gapSince.IsZero() && !since.IsZero():
-		t.beginGap(state, c, since)
-	case !state.gapSince.IsZero() && since.IsZero():
-		t.endGap(state, c)
-	}
-	state.gapSince = since
-	t.countLed(state, c)
-	if v := c.Vacancy(); since.IsZero() || v != (view.Vacancy{}) {
-		state.gapVacancy = v
-	}
-}
-
-// reportLateGap reports a gap that has counted as led so far. It may be nil.
-func (t *Timeline) reportLateGap(state *componentState, gap *view.LateGap) {
-	if gap == nil {
-		return
-	}
-	if state.unmeasuredEpoch == gap.Epoch {
-		state.Unmeasured--
-		state.unmeasuredEpoch = 0
-	}
-	period := view.Period{Since: t.clampToRange(gap.Since), Until: gap.Until}
-	if state.ledSince.IsZero() || state.ledSince.After(gap.Since) {
-		state.Led -= min(state.Led, policy.Duration(max(period.Until.Sub(period.Since), 0)))
-	} else {
-		if t.hasReachedRange {
-			state.Led += policy.Duration(max(period.Since.Sub(t.clampToRange(state.ledSince)), 0))
-		}
-		state.ledSince = gap.Until
-	}
-	cause := gap.Candidate + " stepped down"
-	if !gap.StoppedBy.IsZero() {
-		cause = gap.Candidate + " stopped renewing"
-	}
-	if t.hasReachedRange {
-		t.emitOrDeferGap(&unreportedGap{
-			state: state, period: period, cause: cause, vacancy: gap.Vacancy, endDescription: "the next holder leads",
-		})
-	}
-}
-
-// countLed adds the time in which a leader has worked, when that time ends.
-func (t *Timeline) countLed(state *componentState, c *view.Component) {
-	switch isLed := c.Term != nil && state.gapSince.IsZero() && !c.HasEnded(); {
-	case isLed && state.ledSince.IsZero():
-		state.ledSince = c.LeaderlessUntil(t.entryTemplate.Time)
-	case !isLed && !state.ledSince.IsZero():
-		t.addLed(state, c, cmp.Or(state.gapSince, t.eventOccurredAt))
-	}
-}
-
-func (t *Timeline) addLed(state *componentState, c *view.Component, until time.Time) {
-	if t.hasReachedRange {
-		led := view.Period{Since: t.clampToRange(state.ledSince), Until: until}
-		state.Led += policy.Duration(t.view.Group(state.Group).ObservedDuration(c, led))
-	}
-	state.ledSince = time.Time{}
-}
-
-// beginGap remembers the circumstances in which a component lost its leader.
-// The gap is reported later, when its length is known.
-func (t *Timeline) beginGap(state *componentState, c *view.Component, since time.Time) {
-	state.gapCause = t.gapCause(state, c)
-	state.gapBeganWithLeaderLoss = c.Term != nil || t.stateBefore.term != nil
-	state.gapBeforeFirstLeader = c.Epoch == 0 && !c.FromObserver()
-
-	// If journald itself has just ended the term, the next record may be the
-	// successor's grant from the same batch. Remember its sequence, so that
-	// such a direct handover is not reported as a gap.
-	state.directHandoverGrantSequence = 0
-	if t.stateBefore.isProjectorGrantOrRevoke && !since.Before(t.entryTemplate.Time) {
-		state.directHandoverGrantSequence = t.entryTemplate.Sequence + 1
-	}
-}
-
-// endGap reports the gap that ended with the record.
-//
-// The projector stores a revoke and the next grant in one batch. They have
-// slightly different times in the log, but there is no gap between them.
-func (t *Timeline) endGap(state *componentState, c *view.Component) {
-	isSameBatch := t.stateBefore.isProjectorGrantOrRevoke &&
-		state.directHandoverGrantSequence == t.entryTemplate.Sequence
-	if isSameBatch || state.gapBeforeFirstLeader {
-		return
-	}
-
-	role, _ := journal.SplitSource(t.entryTemplate.Source)
-	isObserved := role == journal.RoleObserver
-	if t.hasReachedRange && state.gapBeganWithLeaderLoss &&
-		state.gapSince.Equal(t.entryTemplate.Time) && isObserved && state.gapVacancy.End != journal.EndUnmeasured {
-		// A history imported from another system may state only when the next
-		// term began, not when the last leader stopped. The length of the gap
-		// is then unknown.
-		state.Unmeasured++
-	}
-
-	endText := "no candidate is left"
-	endTime := t.entryTemplate.Time
-	if c.Term != nil && !c.HasEnded() {
-		endText = c.Term.Candidate + " leads"
-	}
-	switch {
-	case feature.Downtime.In(t.view.Rules()):
-		endTime = c.LeaderlessUntil(endTime)
-	case c.Term != nil:
-		endTime = t.termStartTime(c.Term)
-	case c.FromObserver():
-		endTime = t.eventOccurredAt // the election was deleted
-	}
-	t.reportGap(state, endTime, endText)
-}
-
-// termStartTime returns the time from which the holder of a term counts as
-// leading. For a term that the current record opened, that is the term's own
-// start, which an observer may have backdated. Otherwise it is the record's
-// time.
-func (t *Timeline) termStartTime(term *view.Term) time.Time {
-	if term.Epoch == t.entryTemplate.Sequence {
-		return term.Since
-	}
-	return t.entryTemplate.Time
-}
-
-// leaderlessSince returns the time at which the component lost its leader, or
-// the zero time.
-func (t *Timeline) leaderlessSince(state *componentState, c *view.Component) time.Time {
-	since := c.LeaderlessSince
-	if feature.Downtime.In(t.view.Rules()) {
-		state.leaseExpiredSince = time.Time{}
-		return since
-	}
-	leaseExpired := LeaseExpiredSince(t.group, c)
-
-	// The view shows when the holder's lease expired only while its term is
-	// open. Remember that time until there is a leader again, because it is the
-	// start of the leaderless period.
-	switch {
-	case since.IsZero() && leaseExpired.IsZero():
-		state.leaseExpiredSince = time.Time{}
-	case state.leaseExpiredSince.IsZero():
-		state.leaseExpiredSince = leaseExpired
-	}
-	if !state.leaseExpiredSince.IsZero() {
-		return state.leaseExpiredSince
-	}
-	return since
-}
-
-// gapCause describes why a gap began.
-func (t *Timeline) gapCause(state *componentState, c *view.Component) string {
-	switch {
-	case !state.leaseExpiredSince.IsZero(), c.Term != nil && c.Term.HasLapsed():
-		return c.Term.Candidate + " stopped renewing"
-	case c.Term != nil && c.Term.Released && t.stateBefore.releasesLostLease:
-		return c.Term.Candidate + " lost its lease"
-	case c.Term != nil && c.Term.Released:
-		return c.Term.Candidate + " stepped down"
-	case c.Term != nil && c.Term.Ready == "false" && c.FromObserver():
-		return c.Term.Candidate + " held the lock, but " + c.Term.ReadyReason
-	case c.Term != nil && t.group.HolderLeft(c.Term) == 0:
-		return c.Term.Candidate + " had not confirmed yet"
-	case c.Term != nil:
-		return c.Term.Candidate + " left"
-	case t.stateBefore.term != nil && !c.Vacancy().StoppedBy.IsZero():
-		return t.stateBefore.term.Candidate + " stopped renewing"
-	case t.stateBefore.term != nil:
-		return "the term of " + t.stateBefore.term.Candidate + " ended"
-	case c.FromObserver():
-		return "the lock was free at the first look"
-	case c.Epoch > 0:
-		return "there had been no candidate"
-	}
-	return "nobody led before"
-}
-
-// updateGaps begins or ends the leaderless periods of the components that a
-// record about a candidate may affect: those that the candidate leads, can lead
-// now, or could lead before.
-func (t *Timeline) updateGaps(g *view.Group, candidate string, components []string) {
-	for _, c := range g.LedBy(candidate) {
-		t.updateGap(t.componentStateOf(g.Name, c.Name), c)
-	}
-	for _, names := range [][]string{t.stateBefore.candidateComponents, components} {
-		for _, name := range names {
-			if c := g.Components[name]; c != nil {
-				t.updateGap(t.componentStateOf(g.Name, name), c)
-			}
-		}
-	}
-}
-
 // reportAnomaly reports an anomaly, unless another entry for the same record
 // shows it.
 func (t *Timeline) reportAnomaly(result view.Result) {
@@ -536,7 +282,6 @@ func (t *Timeline) reportAppliedRecord(r *journal.Record, state *componentState,
 			Name:      readinessText(d.Ready),
 		})
 	case *journal.Release:
-		state.releaseReason = d.Reason
 		t.emitEntry(kindReleased, Entry{
 			Candidate: result.Component.Term.Candidate,
 			Session:   d.Session,
@@ -660,8 +405,7 @@ func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, re
 	case d.Cause != nil && result.Component != nil && result.Component.CauseRecord(d.Cause.Epoch) == t.entryTemplate.Sequence:
 		t.reportCause(result.Component, d.Cause)
 		return
-	case !d.Since.IsZero():
-		t.reportObserverInterruption(state, d)
+	case !d.Since.IsZero(): // the tracker has it
 		return
 	case d.Gap:
 		t.emitEntry(kindObserverGap, Entry{Target: d.Target})

@@ -31,6 +31,8 @@ func (e *Entry) sentence(event *journal.Event) string {
 			length = "at most " + length
 		}
 		return fmt.Sprintf("after a term of %s, %s %s", length, e.Candidate, e.Cause.Says)
+	case kindLateTerm:
+		return fmt.Sprintf("a late report shows that %s led for %s from %s", e.Candidate, e.durationText(), words.Time(e.Since))
 	case Gap, Unconfirmed, Unobserved:
 		return e.periodSentence()
 	case kindOverlap:

@@ -82,16 +82,6 @@ type Totals struct {
 	Ignored map[view.Verdict]int `json:"ignored,omitempty"`
 }
 
-// addGap adds a period without a leader.
-func (t *Totals) addGap(since time.Time, lasted time.Duration) {
-	t.Gaps++
-	t.Leaderless += policy.Duration(lasted)
-	if policy.Duration(lasted) > t.LongestGap {
-		t.LongestGap = policy.Duration(lasted)
-		t.LongestFrom = since
-	}
-}
-
 func (t *Totals) countIgnoredRecord(v view.Verdict) {
 	if t.Ignored == nil {
 		t.Ignored = map[view.Verdict]int{}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -43,6 +44,11 @@ type Options struct {
 	// NoSummary lets a timeline that never ends drop the totals of forgotten components.
 	NoSummary bool
 
+	// Hindsight gives gaps as the journal knows them in the end, which a late record may have
+	// corrected. Their entries are then held back, and come in order only for each component. If
+	// To is a time, the view also gets the records of the minute after it.
+	Hindsight bool
+
 	// LongerThan is the duration that a period without a leader must exceed
 	// to be emitted and counted.
 	LongerThan time.Duration
@@ -62,7 +68,7 @@ var ErrRangeEnded = errors.New("the range is over")
 //
 //	before From  updates the state
 //	From to To   also emits entries and counts toward the summary
-//	after To     is only searched; see interruptionLookahead
+//	after To     may still correct the gaps of the range; see [Options.Hindsight]
 //
 // Memory use grows with the number of components, not with the length of the
 // journal. A Timeline is not safe for concurrent use.
@@ -72,13 +78,10 @@ type Timeline struct {
 	clock      monotoneClock
 	components map[componentKey]*componentState
 
-	// unobservedSince holds the start of each ongoing interruption, a period in
-	// which journald can't see the elections of another system.
-	unobservedSince map[observerKey]time.Time
-	// deferredGapsByGroup holds the gaps that ended while an observer was
-	// interrupted, by group.
-	deferredGapsByGroup   map[string][]unreportedGap
-	interruptionLookahead interruptionLookahead
+	// deferredGaps holds the gaps that ended while an observer was interrupted, by group.
+	deferredGaps map[string][]deferredGap
+	heldEntries  []*Entry // see Options.Hindsight
+	lookahead    lookahead
 
 	emitErr error // first error that Emit returned
 
@@ -92,9 +95,8 @@ type Timeline struct {
 
 	event               *journal.Event
 	timeCorrectedRecord journal.Record // copy of it, if its time needed correcting
-	group               *view.Group    // its group, or nil if the view has none
-	entryTemplate       Entry          // fields common to all its entries
-	eventOccurredAt     time.Time      // time of the change, which may be recorded late
+	step                tracker.Step
+	entryTemplate       Entry // fields common to all its entries
 	stateBefore         stateBeforeRecord
 }
 
@@ -109,24 +111,12 @@ type componentState struct {
 	// unmeasuredEpoch is that of the last superseded term in Unmeasured. A late gap may date its end.
 	unmeasuredEpoch uint64
 
-	gapSince               time.Time // start of the current gap, or zero
-	ledSince               time.Time // start of the current work of leaders, or zero
-	gapCause               string
-	gapVacancy             view.Vacancy
-	gapBeganWithLeaderLoss bool // the gap began because a leader stopped or a term ended
-	gapBeforeFirstLeader   bool // the gap began before the component's first leader
+	track    tracker.Track
+	figures  tracker.Figures // of the periods that have left the track
+	lastTerm *view.Term      // a copy of the one that was open at the end of the range
+	isLed    bool            // at that time
 
-	// directHandoverGrantSequence is set if a decision of journald opened the
-	// gap, and is the sequence right after that decision. A grant there
-	// completes a direct handover, which does not count as a gap.
-	directHandoverGrantSequence uint64
-
-	// leaseExpiredSince is the time at which the holder of the open term
-	// lost its lease, if no other candidate has taken over since.
-	leaseExpiredSince time.Time
-
-	releaseReason   string // with which the open term was released
-	confirmAttempts int    // number of confirms and retries in the open term
+	confirmAttempts int // number of confirms and retries in the open term
 	termOverlaps    []view.Overlap
 }
 
@@ -140,19 +130,12 @@ type stateBeforeRecord struct {
 	term          *view.Term
 	termConfirmed bool
 
-	interruption *view.Interruption // a copy of the component's ongoing one, before a watch
+	intent            *view.Intent
+	target            targetBeforeRecord
+	candidateHealth   string // health of the candidate before its health run: pass, fail or empty
+	healthCheckStatus string // previous status of the check that ran
 
-	intent              *view.Intent
-	target              targetBeforeRecord
-	candidateComponents []string // components of the candidate that joins or leaves
-	candidateHealth     string   // health of the candidate before its health run: pass, fail or empty
-	healthCheckStatus   string   // previous status of the check that ran
-
-	// isProjectorGrantOrRevoke is set if the record is a grant or a revoke by
-	// the projector.
-	isProjectorGrantOrRevoke bool
-	releasesLostLease        bool // the record is a release with the reason lost
-	decisionCauses           []Cause
+	decisionCauses []Cause
 }
 
 // targetBeforeRecord is the state of a target before a push or an observation.
@@ -170,11 +153,10 @@ func NewTimeline(o Options) *Timeline {
 		o.Kinds = o.Only
 	}
 	t := &Timeline{
-		options:             o,
-		view:                view.New(),
-		components:          map[componentKey]*componentState{},
-		unobservedSince:     map[observerKey]time.Time{},
-		deferredGapsByGroup: map[string][]unreportedGap{},
+		options:      o,
+		view:         view.New(),
+		components:   map[componentKey]*componentState{},
+		deferredGaps: map[string][]deferredGap{},
 	}
 	if o.Start != nil {
 		t.resume(o.Start)
@@ -190,20 +172,14 @@ func (t *Timeline) resume(v *view.View) {
 		if t.options.Group != "" && t.options.Group != name {
 			continue
 		}
-		t.group = g
-		for _, i := range g.Unobserved {
-			t.unobservedSince[observerKey{group: name, observer: i.Observer}] = i.Since
-			t.componentStateOf(name, "")
-		}
+		t.componentStateOf(name, "").track.Resume(v, g, nil)
 		for _, c := range g.Components {
 			state := t.componentStateOf(name, c.Name)
-			t.updateGap(state, c)
-			state.gapCause = "nobody led when the replay began"
-			state.gapBeforeFirstLeader = !c.FromObserver() && c.Intent == nil && state.gapVacancy == (view.Vacancy{})
+			state.track.Resume(v, g, c)
 			if c.Handover != nil {
 				state.termOverlaps = slices.Clone(c.Handover.Overlaps)
 			}
-			t.interruptionLookahead.journalHasObservedElections = t.interruptionLookahead.journalHasObservedElections || c.FromObserver()
+			t.lookahead.isNeeded = t.lookahead.isNeeded || c.FromObserver()
 		}
 	}
 }
@@ -219,8 +195,8 @@ func (t *Timeline) HasForgotten() bool { return t.hasForgotten }
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
 	at := t.clock.timeOf(r)
-	if t.options.To.After(r.Sequence, at) || t.interruptionLookahead.hasBegun() {
-		return t.lookPastRangeForInterruption(r, at)
+	if t.options.To.After(r.Sequence, at) || t.lookahead.hasBegun() {
+		return t.lookPastRange(r, at)
 	}
 
 	t.clock.now = at
@@ -246,26 +222,17 @@ func (t *Timeline) Add(r *journal.Record) error {
 	}
 
 	for step := range r.Steps() {
-		t.applyAndReport(step, at)
+		t.applyAndReport(step)
 	}
 	return t.emitErr
 }
 
-func (t *Timeline) applyAndReport(r *journal.Record, at time.Time) {
+func (t *Timeline) applyAndReport(r *journal.Record) {
 	t.event = &r.Event
 	t.captureStateBefore(r)
 	result := t.view.Apply(r)
-	t.group = result.Group
-	t.eventOccurredAt = at
-	if feature.Downtime.In(t.view.Rules()) {
-		t.eventOccurredAt = result.OccurredAt
-	} else if result.Component != nil && result.Component.FromObserver() {
-		t.eventOccurredAt = view.OccurredAt(r)
-	}
-	t.interruptionLookahead.journalHasObservedElections =
-		t.interruptionLookahead.journalHasObservedElections || isObservedGrant(r)
-
-	t.reportLostTime(result)
+	t.step = tracker.StepOf(t.view, r, result)
+	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
 	t.reportRecord(r, result)
 }
 
@@ -318,7 +285,6 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 	previousCauses := t.stateBefore.decisionCauses
 	t.stateBefore = stateBeforeRecord{}
 	g, c := t.view.Lookup(r)
-	t.group = g
 	if g == nil || r.Err != nil {
 		return
 	}
@@ -329,22 +295,8 @@ func (t *Timeline) captureStateBefore(r *journal.Record) {
 		t.stateBefore.isFromBackup = c.IsFromBackup()
 		t.stateBefore.termConfirmed = c.Term != nil && c.Term.Confirmed
 	}
-	switch d := r.Event.Data.(type) {
-	case *journal.Grant:
-		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
-	case *journal.Revoke:
-		t.stateBefore.isProjectorGrantOrRevoke = d.Decision != nil
-	case *journal.Release:
-		t.stateBefore.releasesLostLease = d.Reason == "lost"
-	case *journal.Join:
-		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
-	case *journal.Leave:
-		t.stateBefore.candidateComponents = componentsOf(g, d.Candidate)
-	case *journal.Watch:
+	if d, ok := r.Event.Data.(*journal.Watch); ok {
 		t.stateBefore.target = copyTargetState(c, d.Target)
-		if c != nil && c.OpenInterruption() != nil {
-			t.stateBefore.interruption = new(*c.OpenInterruption())
-		}
 	}
 
 	if t.shouldEmitEntries() {
@@ -382,20 +334,13 @@ func copyTargetState(c *view.Component, name string) targetBeforeRecord {
 	}
 }
 
-func componentsOf(g *view.Group, candidate string) []string {
-	if k := g.Candidates[candidate]; k != nil {
-		return k.Components
-	}
-	return nil
-}
-
 // componentStateOf returns the state of a component. It creates the state for a
 // new component.
 func (t *Timeline) componentStateOf(group, component string) *componentState {
 	key := componentKey{group: group, component: component}
 	state := t.components[key]
 	if state == nil {
-		state = &componentState{Totals: Totals{Group: group, Component: component}}
+		state = &componentState{Totals: Totals{Group: group, Component: component}, track: tracker.Track{Explains: true}}
 		t.components[key] = state
 	}
 	return state
@@ -425,7 +370,11 @@ func (t *Timeline) emitEntry(kind string, details Entry) {
 	e.Component = t.entryTemplate.Component
 	e.Open = t.entryTemplate.Open
 	e.Says = e.sentence(t.event)
-	t.emitErr = t.options.Emit(&e)
+	if t.options.Hindsight && (kind == Gap || kind == Unobserved) {
+		t.hold(&e)
+	} else {
+		t.emitErr = t.options.Emit(&e)
+	}
 }
 
 // elapsedSince returns the duration from a time to the current record.
@@ -450,18 +399,14 @@ func (t *Timeline) clampToRange(at time.Time) time.Time {
 // or at the time of the newest record if that is later. End emits an entry for
 // each gap and each term that has not ended.
 func (t *Timeline) End(at time.Time) (*Summary, error) {
-	if t.interruptionLookahead.hasBegun() {
+	if t.lookahead.hasBegun() {
 		at = t.options.To.Time
+	} else {
+		t.keepLastTerms()
 	}
 	if at.Before(t.clock.now) {
 		at = t.clock.now
 	}
-
-	// The view lacks the interruptions of observers that began in the range,
-	// but were recorded after it.
-	interruptions := t.ongoingObserverInterruptions()
-	undo := t.view.OverrideObserverInterruptions(interruptions)
-	defer undo()
 
 	// Begin the range now if no record fell into it. A gap or a term that spans
 	// it must still be reported.
@@ -477,46 +422,31 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	for _, key := range t.sortedComponentKeys() {
 		state := t.components[key]
 		t.entryTemplate = Entry{
-			Sequence:  t.view.Sequence(),
+			Sequence:  t.lookahead.lastInRange,
 			Time:      at,
 			Group:     key.group,
 			Component: key.component,
 			Open:      true,
 		}
 		t.reportDeferredGaps(key.group)
-		t.reportOpenGapAndTerm(state, at)
-		t.reportOngoingObserverInterruptions(state, interruptions[key.group], at)
+		t.reportLastPeriods(state, at)
+		t.reportLastTerm(state)
+		t.reportLastUnknown(state, at)
 		if (t.isComponentSelected(key.component) || (key.component == "" && state.Unobserved > 0)) && !state.isEmpty() {
 			t.summary.Components = append(t.summary.Components, state.Totals)
 		}
 	}
+	t.emitHeld()
 	return &t.summary, t.emitErr
 }
 
-// reportOpenGapAndTerm reports a component's gap and its term if they have not
-// ended at the end of the range.
-func (t *Timeline) reportOpenGapAndTerm(state *componentState, at time.Time) {
-	hasGap := !state.gapSince.IsZero()
-	if hasGap {
-		t.reportGap(state, at, "nobody leads yet")
-	}
-
-	g := t.view.Group(state.Group)
-	if g == nil || g.Components[state.Component] == nil {
-		return
-	}
-	term := g.Components[state.Component].Term
-	if term == nil {
-		return
-	}
-
-	if !state.ledSince.IsZero() {
-		t.addLed(state, g.Components[state.Component], at)
-	}
-	if !term.Confirmed {
+// reportLastTerm reports a term that has not ended at the end of the range.
+func (t *Timeline) reportLastTerm(state *componentState) {
+	term := state.lastTerm
+	if term != nil && !term.Confirmed {
 		t.reportUnconfirmedPeriod(state, term, t.entryTemplate.Time)
 	}
-	if !hasGap {
+	if term != nil && state.isLed {
 		t.emitEntry(kindTermBegan, Entry{
 			Candidate: term.Candidate,
 			Session:   term.Session,
@@ -539,75 +469,10 @@ func (t *Timeline) sortedComponentKeys() []componentKey {
 	return keys
 }
 
-// reportGap reports the component's current gap.
-func (t *Timeline) reportGap(state *componentState, endTime time.Time, endDescription string) {
-	if !t.hasReachedRange {
-		return
-	}
-
-	t.emitOrDeferGap(&unreportedGap{
-		state:          state,
-		period:         view.Period{Since: t.clampToRange(state.gapSince), Until: endTime},
-		cause:          state.gapCause,
-		vacancy:        state.gapVacancy,
-		endDescription: endDescription,
-		isOpen:         t.entryTemplate.Open,
-	})
-}
-
-// emitGap reports a gap, except for the parts in which the election was not
-// observed and may have had a leader. One gap can thus yield several entries.
-func (t *Timeline) emitGap(gap *unreportedGap) {
-	parts := []view.Period{gap.period}
-	if g := t.view.Group(gap.state.Group); g != nil && g.Components[gap.state.Component] != nil {
-		parts = g.ObservedPeriods(g.Components[gap.state.Component], gap.period)
-	}
-
-	// The gap may belong to another component than the current record, so the
-	// entry template is overridden here and restored below.
-	savedComponent, savedOpen := t.entryTemplate.Component, t.entryTemplate.Open
-	for _, part := range parts {
-		lasted := part.Until.Sub(part.Since)
-
-		// A leaderless period of length zero is reported only if it is still
-		// open at the end of the range. Even then it is skipped if journald's
-		// own revoke began it, because the successor's grant may be the next
-		// record.
-		// One that may have begun earlier is reported too.
-		mayGrow := (gap.isOpen && gap.state.directHandoverGrantSequence == 0) || gap.vacancy.End == journal.EndUnmeasured
-		isEmpty := lasted < 0 || (lasted == 0 && !mayGrow)
-		isTooShort := t.options.LongerThan > 0 && lasted <= t.options.LongerThan
-		if isEmpty || isTooShort {
-			continue
-		}
-
-		e := Entry{
-			Since:  part.Since,
-			Lasted: policy.Duration(lasted),
-			Reason: gap.cause,
-			Name:   gap.endDescription,
-		}
-		t.entryTemplate.Component = gap.state.Component
-		t.entryTemplate.Open = gap.isOpen
-		if part.Until.Before(gap.period.Until) {
-			e.Name = "the observation was interrupted"
-			t.entryTemplate.Open = false
-		}
-		if stoppedBy := gap.vacancy.StoppedBy; stoppedBy.After(part.Since) {
-			e.BoundedUntil = slices.MinFunc([]time.Time{stoppedBy, part.Until}, time.Time.Compare)
-			gap.state.Uncertain += policy.Duration(e.BoundedUntil.Sub(part.Since))
-		}
-		e.AtLeast = gap.vacancy.End == journal.EndUnmeasured
-		gap.state.addGap(part.Since, lasted)
-		t.emitEntry(Gap, e)
-	}
-	t.entryTemplate.Component, t.entryTemplate.Open = savedComponent, savedOpen
-}
-
 // reportTime returns the time at which the current record counts for a service (rule ReportedTime).
 func (t *Timeline) reportTime() time.Time {
 	if feature.Downtime.In(t.view.Rules()) {
-		return t.eventOccurredAt
+		return t.step.OccurredAt
 	}
 	return t.entryTemplate.Time
 }

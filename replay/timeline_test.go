@@ -283,13 +283,13 @@ func TestSummaryMatchesEntries(t *testing.T) {
 				return emitted[e.Component]
 			}
 			openEpochs := map[string]uint64{}
-			timeline := NewTimeline(Options{Emit: func(e *Entry) error {
+			timeline := NewTimeline(Options{Hindsight: true, Emit: func(e *Entry) error {
 				require.NotEmpty(t, e.Says)
 				require.NotContains(t, e.Says, "record 0")
 				require.Contains(t, EntryKinds(), e.What)
 				switch {
 				case e.What == Gap:
-					totalsOf(e).addGap(e.Since, time.Duration(e.Lasted))
+					addGap(totalsOf(e), e)
 				case e.What == Unconfirmed:
 					totalsOf(e).Unconfirmed += e.Lasted
 				case e.What == kindTermBegan && !e.Open:
@@ -459,5 +459,12 @@ func TestReplayFromAView(t *testing.T) {
 			}
 			require.Equal(t, totals(nil, records), totals(start, records[split:]), "%s after record %d", name, split)
 		}
+	}
+}
+
+func addGap(to *Totals, gap *Entry) {
+	to.Gaps++
+	if to.Leaderless += gap.Lasted; gap.Lasted > to.LongestGap {
+		to.LongestGap, to.LongestFrom = gap.Lasted, gap.Since
 	}
 }

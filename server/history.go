@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -12,9 +11,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history"
-	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
@@ -60,8 +58,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 		}
 	})
 
-	notes := causeRecords{}
-	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before, notes)
+	terms, hasMore, err := s.termsBefore(r.Context(), reader, leader, before)
 	if page.OlderLost = errors.Is(err, api.ErrLost); err != nil && !page.OlderLost {
 		return err
 	}
@@ -72,59 +69,60 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request) error {
 		page.Next = encodeCursor(strconv.FormatUint(terms[len(terms)-1].Epoch, 10))
 	}
 
-	if page.Terms, err = s.describeTerms(r.Context(), terms, notes); err != nil {
+	if page.Terms, err = s.describeTerms(r.Context(), terms); err != nil {
 		return err
 	}
 	writeJSON(w, http.StatusOK, page)
 	return nil
 }
 
-// causeRecords has the records with the causes of terms, by epoch.
-type causeRecords map[uint64]uint64
-
-// termsBefore returns the newest terms with an epoch below before, or the
-// newest of all if before is 0. leader only identifies the component. hasOlder
-// reports whether there may be more. It adds their causes to notes.
+// termsBefore returns the terms before that with the epoch before, or the newest of all if that
+// is 0. leader only identifies the component. hasOlder reports whether there may be more.
 func (s *Server) termsBefore(
-	ctx context.Context, reader *history.Moment, leader *api.Leader, before uint64, notes causeRecords,
-) (terms []view.Session, hasOlder bool, err error) {
-	terms, hasOlder = rememberedTerms(reader, leader, before, notes)
+	ctx context.Context, reader *history.Moment, leader *api.Leader, before uint64,
+) (terms []*tracker.Outline, hasOlder bool, err error) {
+	terms, hasOlder = rememberedTerms(reader, leader, before)
 	if len(terms) > 0 || !hasOlder || before <= 1 {
 		return terms, hasOlder, nil
 	}
 
-	// This view has forgotten the requested terms. Restore the one from just
-	// before the grant at the cursor, in which they are the newest.
-	older, err := s.service.ViewAt(ctx, replay.Position{Sequence: before - 1})
-	if err != nil {
-		return nil, false, err
+	// This view has forgotten the requested terms. Restore one in which they are among the newest. That of some
+	// terms later also has what was learned late about them.
+	at := before
+	if newer, _ := rememberedTerms(reader, leader, 0); len(newer) > 0 && newer[len(newer)-1].Epoch == before {
+		at = newer[max(len(newer)-termsOfHindsight, 0)].Epoch
 	}
-	terms, hasOlder = rememberedTerms(older, leader, before, notes)
-	if len(terms) > 0 && terms[0].Ended == 0 {
-		// The newest term of the older view was still open, so the grant at the
-		// cursor has ended it.
-		terms[0].Ended = before
+	for _, sequence := range slices.Compact([]uint64{at, before}) {
+		older, err := s.service.ViewAt(ctx, replay.Position{Sequence: sequence})
+		if err != nil {
+			return nil, false, err
+		}
+		if terms, hasOlder = rememberedTerms(older, leader, before); len(terms) > 0 {
+			break
+		}
 	}
 	return terms, hasOlder, nil
 }
 
+const termsOfHindsight = 16
+
 // rememberedTerms is like termsBefore, but is limited to the terms that this
 // view remembers.
-func rememberedTerms(
-	vr *history.Moment, leader *api.Leader, before uint64, notes causeRecords,
-) (terms []view.Session, hasOlder bool) {
-	vr.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
-		g := v.Group(leader.Group)
-		if g == nil || g.Components[leader.Component] == nil {
+func rememberedTerms(vr *history.Moment, leader *api.Leader, before uint64) (terms []*tracker.Outline, hasOlder bool) {
+	vr.Read(func(v *view.View, now time.Time, live view.Liveness) {
+		g, c := v.Group(leader.Group), v.Component(leader.Group, leader.Component)
+		if c == nil {
 			return
 		}
-		terms, hasOlder = g.Components[leader.Component].TermHistory()
-		if h := g.Components[leader.Component].Handover; h != nil {
-			for _, cause := range h.Causes {
-				notes[cause.Epoch] = cause.Sequence
-			}
+		_, hasOlder = c.TermHistory()
+		reader := tracker.Reader{Group: g, Component: c, Present: tracker.PresentOf(g, c, live, now)}
+		for t := range c.AllTerms {
+			terms = append(terms, reader.Outline(t))
 		}
 	})
+	if i := slices.IndexFunc(terms, func(t *tracker.Outline) bool { return t.Epoch == before }); i >= 0 {
+		return terms[i+1:], hasOlder // late terms are not in the order of their epochs
+	}
 	for before > 0 && len(terms) > 0 && terms[0].Epoch >= before {
 		terms = terms[1:]
 	}
@@ -133,12 +131,12 @@ func rememberedTerms(
 
 // describeTerms reads the records of the terms to find their times, addresses
 // and senders, and the reasons for which they ended.
-func (s *Server) describeTerms(ctx context.Context, terms []view.Session, notes causeRecords) ([]api.Term, error) {
+func (s *Server) describeTerms(ctx context.Context, terms []*tracker.Outline) ([]api.Term, error) {
 	// The records of a whole page could have a gigabyte.
 	const termsAtOnce = 8
 	described := make([]api.Term, 0, len(terms))
 	for some := range slices.Chunk(terms, termsAtOnce) {
-		more, err := s.describeSomeTerms(ctx, some, notes)
+		more, err := s.describeSomeTerms(ctx, some)
 		if err != nil {
 			return nil, err
 		}
@@ -147,88 +145,54 @@ func (s *Server) describeTerms(ctx context.Context, terms []view.Session, notes 
 	return described, nil
 }
 
-func (s *Server) describeSomeTerms(ctx context.Context, terms []view.Session, notes causeRecords) ([]api.Term, error) {
-	var wanted []uint64
-	for _, t := range terms {
-		wanted = append(wanted, t.Epoch, t.Confirmed, t.Intent, t.Ended, notes[t.Epoch])
-	}
-	found, err := s.service.ReadKeptRecords(ctx, wanted)
-	if err != nil {
-		return nil, err
-	}
-
-	causes, err := s.readCauses(ctx, terms, found)
-	if err != nil {
-		return nil, err
-	}
-
-	// A step that has not happened has the sequence 0. It maps to the zero
-	// record, and so to the zero time.
-	timeOf := func(sequence uint64) time.Time {
-		r := found[sequence]
-		return view.OccurredAt(&r)
-	}
-
-	described := make([]api.Term, len(terms))
-	for i, t := range terms {
-		described[i] = api.Term{
-			Epoch:       t.Epoch,
-			Candidate:   t.Candidate,
-			Session:     t.ID,
-			Since:       timeOf(t.Epoch),
-			ConfirmedAt: timeOf(t.Confirmed),
-			Address:     publishedAddress(found[t.Intent].Event.Data),
-			Ended:       timeOf(t.Ended),
-			EndSequence: t.Ended,
+// describeSomeTerms tries until it lacks no record, since each may cite others.
+func (s *Server) describeSomeTerms(ctx context.Context, terms []*tracker.Outline) ([]api.Term, error) {
+	var missing []uint64
+	known, described := map[uint64]*journal.Record{0: {}}, make([]api.Term, len(terms))
+	find := func(sequence uint64) *journal.Record {
+		if known[sequence] == nil {
+			known[sequence], missing = known[0], append(missing, sequence)
 		}
-		if p := t.Period(); !p.Since.IsZero() {
-			described[i].Since, described[i].Ended = p.Since, p.Until
-			if t.Confirmed != 0 && p.Since.Before(timeOf(t.Epoch)) { // both were reported late
-				described[i].ConfirmedAt = p.Since.Add(max(found[t.Confirmed].Event.Time.Sub(found[t.Epoch].Event.Time), 0))
-			}
+		return known[sequence]
+	}
+	for ; ; missing = nil {
+		for i, t := range terms {
+			described[i] = describeTerm(t.ConfirmedTerm(find), find)
 		}
-		if t.Ended == 0 {
-			described[i].Ended, described[i].Stopped = time.Time{}, described[i].Ended
+		if len(missing) == 0 {
+			return described, nil
 		}
-		grant, confirm := found[t.Epoch].Event, found[t.Confirmed].Event
-		described[i].Sender = cmp.Or(grant.Sender(), confirm.Sender())
-		if _, isKept := found[t.Ended]; t.Ended != 0 && !isKept {
-			described[i].Reason = "not known: the record is lost"
-		} else if t.Ended != 0 {
-			described[i].Reason = timeline.EndReason(found[t.Ended].Event.Data)
-			var ending words.Ending
-			ending.AddEnd(found[t.Ended].Event.Data, func(sequence uint64) journal.Data { return causes[sequence].Event.Data })
-			ending.Add(found[notes[t.Epoch]].Event.Data)
-			described[i].Cause = new(ending.Cause())
+		found, err := s.service.ReadKeptRecords(ctx, missing)
+		if err != nil {
+			return nil, err
+		}
+		for sequence, r := range found {
+			known[sequence] = &r
 		}
 	}
-	return described, nil
 }
 
-// readCauses reads the records that led to the ends of terms, and those that led
-// to them.
-func (s *Server) readCauses(
-	ctx context.Context, terms []view.Session, found map[uint64]journal.Record,
-) (map[uint64]journal.Record, error) {
-	var wanted []uint64
-	for _, t := range terms {
-		if d := journal.RevokeOf(found[t.Ended].Event.Data); d != nil && d.Decision != nil {
-			wanted = append(wanted, d.Cause...)
-		}
+func describeTerm(t tracker.Term, find func(uint64) *journal.Record) api.Term {
+	out := api.Term{
+		Epoch: t.Epoch, Candidate: t.Candidate, Session: t.Session, Since: t.Since, ConfirmedAt: t.ConfirmedAt, EndSequence: t.EndedBy,
+		Address: publishedAddress(find(t.AddressBy).Event.Data),
+		Sender:  cmp.Or(find(t.Epoch).Event.Sender(), find(t.ConfirmedBy).Event.Sender()),
 	}
-	causes, err := s.service.ReadKeptRecords(ctx, wanted)
-	if err != nil {
-		return nil, err
+	if t.IsLate {
+		out.Epoch, out.IsLate = 0, true
 	}
-	wanted = nil
-	for _, r := range causes {
-		if d, ok := r.Event.Data.(*journal.Yield); ok {
-			wanted = append(wanted, d.Cause...)
-		}
+	if t.Ending.IsOver {
+		out.Cause = new(t.Ending.Cause())
 	}
-	orders, err := s.service.ReadKeptRecords(ctx, wanted)
-	maps.Copy(causes, orders)
-	return causes, err
+	switch {
+	case t.EndedBy == 0:
+		out.Stopped = t.Until
+	case find(t.EndedBy).Event.Data == nil:
+		out.Ended, out.Reason, out.Cause = t.Until, "not known: the record is lost", nil
+	default:
+		out.Ended, out.Reason = t.Until, t.Ending.Reason
+	}
+	return out
 }
 
 // publishedAddress returns the leader's address: from its confirm, or from an

@@ -13,8 +13,8 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
 )
@@ -268,8 +268,7 @@ func (s *Server) fillTimelinePage(
 func (s *Server) addTermsTable(
 	ctx context.Context, reader *history.Moment, key componentKey, limit int, d *pageData,
 ) (err error) {
-	notes := causeRecords{}
-	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0, notes)
+	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0)
 	table := termsTable{
 		Group:     key.group,
 		Component: key.component,
@@ -279,7 +278,12 @@ func (s *Server) addTermsTable(
 	newest := all[:min(len(all), limit)]
 	table.Terms = s.indexedTerms(key, newest)
 	if table.Terms == nil {
-		table.Terms, err = s.describeTerms(ctx, newest, notes)
+		table.Terms, err = s.describeTerms(ctx, newest)
+	}
+	for i := range table.Terms {
+		if t := &table.Terms[i]; t.Cause != nil {
+			t.Ended = cmp.Or(t.Ended, t.Stopped)
+		}
 	}
 	d.TermTables = append(d.TermTables, table)
 	return err
@@ -287,8 +291,9 @@ func (s *Server) addTermsTable(
 
 // indexedTerms describes consecutive terms without reading records. It returns
 // nil if the index lacks one.
-func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api.Term) {
-	if len(terms) == 0 {
+func (s *Server) indexedTerms(key componentKey, terms []*tracker.Outline) (out []api.Term) {
+	isUnusual := func(t *tracker.Outline) bool { return t.Late != nil || (t.Ended == 0 && t.Until != 0) }
+	if len(terms) == 0 || slices.ContainsFunc(terms, isUnusual) {
 		return nil
 	}
 
@@ -308,7 +313,7 @@ func (s *Server) indexedTerms(key componentKey, terms []view.Session) (out []api
 		if terms[i].Ended != 0 {
 			out[i].Ended = t.Ended
 			out[i].EndSequence = t.EndSequence
-			out[i].Cause = &words.Cause{Says: t.Ending}
+			out[i].Cause = t.Cause
 		}
 	}
 	return out

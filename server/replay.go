@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/duration"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -55,8 +56,9 @@ func parseReplayOptions(raw string) (o replay.Options, err error) {
 	if slices.ContainsFunc(o.Kinds, func(kind string) bool { return !slices.Contains(replay.EntryKinds(), kind) }) {
 		return o, api.BadQuery("only", "has a word that is none of "+joinWords(replay.EntryKinds()))
 	}
+	o.Hindsight = slices.Equal(o.Kinds, []string{replay.Gap, replay.Unobserved})
 	if query.Has("longerThan") {
-		if o.LongerThan, err = time.ParseDuration(query.Get("longerThan")); err != nil {
+		if o.LongerThan, err = duration.Parse(query.Get("longerThan")); err != nil {
 			return o, api.BadQuery("longerThan", "is not a duration, such as 1s")
 		}
 	}

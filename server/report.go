@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
@@ -67,7 +68,7 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 	q.part = service.PartOf(ctx)
 
 	// What is open counts up to now, so the view must have all records up to now.
-	now := time.Now().UTC()
+	now := s.service.Now()
 	if err := s.service.AwaitJournalEnd(ctx); err != nil {
 		return nil, err
 	}
@@ -99,7 +100,21 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 	if unknown != nil && len(components) == 0 {
 		return nil, unknown
 	}
-	return index.Report(components, from, to), nil
+	return index.Report(components, from, to, s.presentOf(components)), nil
+}
+
+// presentOf returns what the heartbeats tell of components beyond the journal.
+func (s *Server) presentOf(components []api.ComponentReport) map[[2]string]tracker.Present {
+	all := map[[2]string]tracker.Present{}
+	s.service.CurrentView().Read(func(v *view.View, now time.Time, live view.Liveness) {
+		for i := range components {
+			key := [2]string{components[i].Group, components[i].Component}
+			if c := v.Component(key[0], key[1]); c != nil {
+				all[key] = tracker.PresentOf(v.Group(key[0]), c, live, now)
+			}
+		}
+	})
+	return all
 }
 
 // reportRange returns the times of a query. The range ends now at the latest.

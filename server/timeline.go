@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -45,9 +46,14 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	page := &api.Timeline{}
-	s.opts.Projector.Read(func(v *view.View) {
+	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
 		page.Sequence = v.Sequence()
 		page.Components, err = s.emptyTimelineRows(v, q)
+		for i := range page.Components {
+			lane := &page.Components[i]
+			present := tracker.PresentOf(v.Group(lane.Group), v.Component(lane.Group, lane.Component), live, now)
+			lane.UnobservedSince = cmp.Or(lane.UnobservedSince, present.UnknownSince)
+		}
 	})
 	if err != nil {
 		return err

@@ -54,6 +54,8 @@ type TermNotes struct {
 	Lapsed bool `json:"lapsed,omitzero"`
 	// UnfitStandbys is that of the last [journal.Ready].
 	UnfitStandbys string `json:"unfitStandbys,omitzero"`
+	// Wait describes the downtime before its work.
+	Wait *Wait `json:"wait,omitzero"`
 	// Clock is that of a holder that has not joined.
 	Clock *senderClock `json:"clock,omitzero"`
 }
@@ -105,7 +107,9 @@ func (f *recordApplier) beginWork(c *Component, at time.Time) {
 		return
 	}
 	t := c.Term
-	t.Began, t.Stopped = timestampOf(maxTime(at, maxTime(t.Since, c.LeaderlessSince))), 0
+	at = maxTime(at, maxTime(t.Since, c.LeaderlessSince))
+	f.noteWait(c, at)
+	t.Began, t.Stopped = timestampOf(at), 0
 	if t.Notes != nil {
 		t.Notes.Lapsed = false
 	}
@@ -283,6 +287,7 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 		gap.StoppedBy = d.Until.UTC()
 	}
 	s.Until = timestampOf(gap.Since)
+	f.noteLateGap(gap)
 	f.component.removeTermOverlap(s.ID)
 	return gap
 }

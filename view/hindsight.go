@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -16,6 +17,8 @@ type Hindsight struct {
 type pastComponent struct {
 	terms         []Session // those that had begun, oldest first; nil if the past view has them right
 	intent        *Intent   // of the last one, if that is still known
+	stopped       *Term     // how the last one had stopped, if it is still open
+	ends          []EndNote
 	interruptions []Interruption
 }
 
@@ -43,7 +46,7 @@ func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
 		return p
 	}
 
-	terms, _ := c.TermHistory()
+	terms := c.copyTerms()
 	i := slices.IndexFunc(terms, func(s Session) bool { return !s.Period().Since.After(at) })
 	if i < 0 || terms[i].Since == 0 {
 		return p
@@ -58,9 +61,24 @@ func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
 	if l := c.Leader(); l != nil && l.Session == last.ID {
 		p.intent = c.Intent
 	}
-	p.terms = terms[i:]
+	if last.Until != 0 && last.Ended == 0 {
+		p.stopped = &Term{Released: c.Term.Released, ReleasedBy: c.Term.ReleasedBy, Ready: c.Term.Ready, ReadyReason: c.Term.ReadyReason}
+		p.stopped.Yield, p.stopped.Notes = c.Term.Yield, &TermNotes{Lapsed: c.Term.HasLapsed()}
+	}
+	p.terms, p.ends = terms[i:], slices.Clone(c.handoverState().Ends)
 	slices.Reverse(p.terms)
 	return p
+}
+
+// copyTerms returns all terms, the newest first. A late one without an end has that of the next grant.
+func (c *Component) copyTerms() (terms []Session) {
+	var next uint64
+	for s := range c.AllTerms {
+		term := *s
+		term.Attempts, term.Ended, next = nil, cmp.Or(s.Ended, next), s.Epoch
+		terms = append(terms, term)
+	}
+	return terms
 }
 
 // Correct temporarily applies the hindsight to the view of its moment. The
@@ -99,15 +117,18 @@ func (g *Group) setPastTerms(c *Component, past pastComponent) {
 	if c.Epoch != last.Epoch {
 		c.Intent = past.intent
 	}
-	c.Epoch, c.Sessions, c.LeaderlessSince = last.Epoch, past.terms, last.Period().Until
-	c.Handover.Told, c.Handover.Released = 0, 0
+	if until := last.Period().Until; c.Epoch != last.Epoch || c.LeaderlessSince.IsZero() || until.Before(c.LeaderlessSince) {
+		c.LeaderlessSince = until
+	}
+	c.Epoch, c.Sessions = last.Epoch, past.terms
+	c.Handover.Told, c.Handover.Released, c.Handover.Ends, c.Handover.Late = 0, 0, past.ends, nil
 	if last.Ended != 0 {
 		g.setTerm(c, nil)
 		return
 	}
 	c.Sessions = past.terms[:len(past.terms)-1]
-	g.setTerm(c, &Term{
-		Epoch: last.Epoch, Candidate: last.Candidate, Session: last.ID, Since: last.Since.time(),
-		Began: last.Since, Stopped: last.Until, Confirmed: last.Confirmed != 0, ConfirmedBy: last.Confirmed,
-	})
+	t := *cmp.Or(past.stopped, &Term{})
+	t.Epoch, t.Candidate, t.Session, t.Since = last.Epoch, last.Candidate, last.ID, last.Since.time()
+	t.Began, t.Stopped, t.Confirmed, t.ConfirmedBy = last.Since, last.Until, last.Confirmed != 0, last.Confirmed
+	g.setTerm(c, &t)
 }

@@ -81,6 +81,9 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 // applyObserverNote handles an observer's word on one component: that its leader
 // is not known (rule UnknownLeader), or that it has none (rule FirstLook).
 func (f *recordApplier) applyObserverNote(d *journal.Watch) *LateGap {
+	if f.isLapse(d) {
+		return f.applyLapse(d)
+	}
 	c := f.component
 	h := c.mutableHandover()
 	h.FromObserver = h.FromObserver || c.Epoch == 0

@@ -172,6 +172,7 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 		c.Term.Notes.Exclusion = 0 // the holding began before the exclusion, or by force
 	}
 	c.Term.mutableNotes().Continues, c.Term.Notes.RecordedAt = old.Epoch, f.view.time
+	c.Term.Notes.Wait = old.notes().Wait
 	c.Terms[len(c.Terms)-1] = timestampOf(old.Since)
 }
 

@@ -193,6 +193,9 @@ func (f *recordApplier) applyResume(d *journal.Resume) Result {
 		return f.result(Duplicate, "the group is not paused")
 	}
 
+	if f.group.has(feature.Accounts) {
+		f.group.LastPause = PastPause{Ordered: f.group.PausedBy, Resumed: f.record.Sequence}
+	}
 	f.group.Paused = false
 	f.group.PausedTill = time.Time{}
 	f.group.PausedBy = 0

@@ -54,6 +54,8 @@ type Group struct {
 	PausedTill time.Time `json:"pausedTill,omitzero" clock:"-"`
 	// PausedBy is the sequence of the record that paused the group, or 0.
 	PausedBy uint64 `json:"pausedBy,omitzero"`
+	// LastPause is the newest pause that has ended.
+	LastPause PastPause `json:"lastPause,omitzero"`
 
 	Candidates map[string]*Candidate `json:"candidates"`
 	Components map[string]*Component `json:"components"`
@@ -214,6 +216,11 @@ type Handover struct {
 	Failures *failureSeries `json:"failures,omitzero"`
 	// Conflict is the session of an observed lock's holder in a managed group.
 	Conflict string `json:"conflict,omitzero"`
+	// Ends has further facts about the ends of the latest terms.
+	Ends []EndNote `json:"ends,omitempty"`
+	// Late has the terms of rule LateTerm, the oldest first, and LateReports the sessions that may become one.
+	Late        []LateSession `json:"late,omitempty"`
+	LateReports []LateSession `json:"lateReports,omitempty"`
 
 	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
 	isForgotten bool

@@ -114,11 +114,11 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		Since:     f.termChangeTime(f.group.lastChange(c)),
 	}
 	f.group.setTerm(c, term)
-	f.reopen(c)
 	c.endConflict(session)
 	if f.group.Policy.Election != policy.Managed {
 		f.beginWork(c, term.Since)
 	}
+	f.reopen(c)
 	if f.group.has(feature.Downtime) && f.view.time.Sub(term.Since) > clockTolerance {
 		term.mutableNotes().RecordedAt = f.view.time
 	}
@@ -246,6 +246,7 @@ func (f *recordApplier) closeTerm() {
 	c, t := f.component, f.component.Term
 	f.stopWork(c, f.occurredAt)
 	c.endFailureSeries()
+	f.noteEnd()
 	c.recordEndedTerm(f.record.Sequence)
 	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
 	f.group.setTerm(c, nil)

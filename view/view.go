@@ -52,6 +52,8 @@ const (
 type Result struct {
 	// LateGap is set if the record has shown a gap in the past.
 	LateGap *LateGap `json:"-"`
+	// LateTerm is set if it has shown a term in the past.
+	LateTerm *LateTerm `json:"-"`
 
 	Verdict   Verdict
 	Reason    string     // reason for the verdict, or empty
@@ -169,8 +171,11 @@ func (v *View) applyEvent(r *journal.Record) Result {
 		result.Reason = "it repeats a decision for clients of 0.2.0 and older"
 	} else if !v.isRepeatedEvent(f) {
 		clock := f.dateRecord()
+		newestSession := f.component.newestSessionID()
 		if result = v.dispatch(f); result.Verdict == Applied {
 			f.keepSenderClock(clock)
+		} else if result.Verdict == Stale || result.Verdict == UnknownSession {
+			result.LateTerm = f.noteLateReport(newestSession)
 		}
 	}
 	if f.group.Released != nil {

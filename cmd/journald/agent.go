@@ -78,7 +78,7 @@ func (r *remote) serverOverride(c *cobra.Command) string {
 	if c.Flag("server").Changed {
 		return r.server
 	}
-	return r.env("JOURNALD_SERVER")
+	return r.withSchemes(r.env("JOURNALD_SERVER"))
 }
 
 // runAgent connects to the journal and runs the agent until ctx ends or the

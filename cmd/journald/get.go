@@ -29,7 +29,7 @@ type getCommand struct {
 	follow    bool // --watch
 	ended     bool // also list the elections that have ended
 	at        asOfFlag
-	from      whenFlag // events only
+	from      whenFlag // events and terms only
 	to        whenFlag // events only
 	kind      string   // events only
 	limit     int      // maximum number of events or terms; 0 means no limit
@@ -49,31 +49,37 @@ func newGet(r *remote) *cobra.Command {
 			"  journald get events flink-prod --from -15m -o jsonl",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: completeGet(r),
-		RunE: func(c *cobra.Command, args []string) error {
-			name := ""
-			if len(args) == 2 {
-				name = args[1]
-			}
-			run := func(name string) error { return g.run(c.Context(), args[0], name) }
-			if args[0] == "groups" || args[0] == "events" {
-				return run(name)
-			}
-			return r.withShortName(c.Context(), name, run)
-		},
+	}
+	from := addSource(c, r)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return from.answer(c.Context(), &g.at, func() error { return g.runNamed(c.Context(), args[0], strings.Join(args[1:], "")) })
 	}
 
+	c.Flags().SetNormalizeFunc(sinceAndUntil)
 	addOutputFlag(c, &g.format)
 	addNoHeadersFlag(c, &g.noHeaders)
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
 		"continue with changes until interrupted; events end at --to or --limit")
 	addAtFlag(c, &g.at)
 	c.Flags().BoolVar(&g.ended, "ended", false, "leaders: also the elections that have ended")
-	c.Flags().Var(&g.from, "from", "events: since `WHEN`: "+whenForms)
+	c.Flags().Var(&g.from, "from", "events, terms: since `WHEN`: "+whenForms)
 	c.Flags().Var(&g.to, "to", "events: until `WHEN`, inclusive")
 	c.Flags().StringVar(&g.kind, "kind", "", "events: only this `KIND`")
 	c.Flags().IntVar(&g.limit, "limit", 0,
 		"maximum number of events, or of terms for each component (default all)")
+	c.MarkFlagsMutuallyExclusive("file", "watch")
 	return c
+}
+
+// runNamed is run for names as people type them: a resource in the singular, and the end of a component's name.
+func (g *getCommand) runNamed(ctx context.Context, resource, name string) error {
+	if slices.Contains(resourceNames(), resource+"s") {
+		resource += "s"
+	}
+	if resource == "groups" || resource == "events" {
+		return g.run(ctx, resource, name)
+	}
+	return g.withShortName(ctx, name, func(name string) error { return g.run(ctx, resource, name) })
 }
 
 func (g *getCommand) run(ctx context.Context, resource, name string) error {
@@ -166,7 +172,7 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 		return errors.New("--at and --watch exclude each other: the past does not change")
 	case g.at.isSet() && g.to.text != "":
 		return errors.New("--at and --to both set the last event; use one of them")
-	case resource != "events" && firstNonEmpty(g.from.text, g.to.text, g.kind) != "":
+	case resource != "events" && (g.to.text+g.kind != "" || (g.from.text != "" && resource != "terms")):
 		return fmt.Errorf("--from, --to and --kind are for events; use --at for %s", resource)
 	case resource == "groups" && component != "":
 		return fmt.Errorf(

@@ -29,16 +29,20 @@ func newHistory(r *remote) *cobra.Command {
 			"  journald history flink-prod/restserver --at -24h",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeComponent(r),
-		RunE: func(c *cobra.Command, args []string) error {
-			return r.evenIfForgotten(c.Context(), args[0], &g.at.whenFlag, func(name string) error {
-				if _, _, err := parseComponent(name); err != nil {
-					return err
-				}
-				return g.run(c.Context(), "terms", name)
-			})
-		},
+	}
+	from := addSource(c, r)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		run := func(name string) error {
+			if _, _, err := parseComponent(name); err != nil {
+				return err
+			}
+			return g.run(c.Context(), "terms", name)
+		}
+		return from.answer(c.Context(), &g.at, func() error { return r.evenIfForgotten(c.Context(), args[0], &g.at.whenFlag, run) })
 	}
 
+	c.Flags().SetNormalizeFunc(sinceAndUntil)
+	c.Flags().Var(&g.from, "from", "only the terms that lasted until `WHEN` or longer: 30d, "+whenForms)
 	addOutputFlag(c, &g.format)
 	addNoHeadersFlag(c, &g.noHeaders)
 	addAtFlag(c, &g.at)
@@ -143,6 +147,9 @@ func (t *componentTerm) length(now time.Time) string {
 // confirmationDelay returns how long the leader took, after its election, to
 // confirm its address.
 func (t *componentTerm) confirmationDelay() string {
+	if t.IsLate {
+		return "reported late"
+	}
 	if t.ConfirmedAt.IsZero() {
 		return "never"
 	}
@@ -152,6 +159,9 @@ func (t *componentTerm) confirmationDelay() string {
 func (t *componentTerm) endReason() string {
 	if t.Ended.IsZero() && t.State == "unknown" {
 		return "not known"
+	}
+	if t.Ended.IsZero() && t.Cause != nil {
+		return t.Cause.Says
 	}
 	if t.Ended.IsZero() && (t.State == "lapsed" || t.State == "released") {
 		return "open, but " + t.State
@@ -168,6 +178,11 @@ func (t *componentTerm) endReason() string {
 // readTerms returns the terms of a component, up to the limit, and the periods for which they are unknown.
 func (g *getCommand) readTerms(ctx context.Context, group, component string) (all []api.Term, unknown []view.Interruption, _ error) {
 	const pageSize = 1000
+	from, err := parsePosition("from", &g.from, time.Now())
+	if err != nil {
+		return nil, nil, err
+	}
+	isOlder := func(t api.Term) bool { return t.EndSequence != 0 && from.Before(t.EndSequence, t.Ended) }
 	cursor := ""
 	for {
 		size := pageSize
@@ -186,6 +201,9 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) (al
 			unknown = page.UnobservedPeriods
 		}
 
+		if i := slices.IndexFunc(page.Terms, isOlder); i >= 0 {
+			return append(all, page.Terms[:i]...), unknown, nil
+		}
 		all = append(all, page.Terms...)
 		if page.OlderLost {
 			fmt.Fprintf(g.err, "%s: older terms are not known, because the archive has lost records.\n", printable(group+"/"+component))

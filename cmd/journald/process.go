@@ -121,6 +121,7 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 			if err == nil && remote.timeout <= 0 {
 				err = fmt.Errorf("--timeout %s must be above 0", remote.timeout)
 			}
+			remote.server = remote.withSchemes(remote.server)
 			*parsed = err == nil
 			if *parsed {
 				printLocalTimes(p.err, c.Flags())

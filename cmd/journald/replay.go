@@ -76,6 +76,7 @@ func newReplay(r *remote) *cobra.Command {
 
 	p.source = addSource(c, r)
 	f := c.Flags()
+	f.SetNormalizeFunc(sinceAndUntil)
 	f.StringVar(&p.component, "component", "", "only this component; without a group, in all groups")
 	f.Var(&p.from, "from", "since `WHEN`: "+whenForms+" (default the beginning)")
 	f.Var(&p.to, "to", "until `WHEN`, inclusive (default the end)")
@@ -252,6 +253,7 @@ func (p *replayCommand) options(args []string) (o replay.Options, err error) {
 	if p.gaps {
 		o.Kinds = []string{replay.Gap, replay.Unobserved}
 	}
+	o.Hindsight = (p.gaps || p.summary) && p.isWholeRange()
 	if p.after > 0 && p.isWholeRange() {
 		return o, usageError(errors.New(
 			"--after continues a list of entries; this output is for the whole range"))

@@ -18,14 +18,14 @@ import (
 // reportCommand implements `journald report`. The server computes the figures
 // from an index, so unlike `replay --summary` it reads no records.
 type reportCommand struct {
-	*remote
+	*source
 	from, to  whenFlag
 	format    string
 	noHeaders bool
 }
 
 func newReport(r *remote) *cobra.Command {
-	p := &reportCommand{remote: r}
+	p := &reportCommand{}
 	c := &cobra.Command{
 		Use:   "report [GROUP[/COMPONENT]]",
 		Short: "List availability, failovers and their causes, the worst first",
@@ -40,9 +40,13 @@ func newReport(r *remote) *cobra.Command {
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			return r.withShortName(c.Context(), strings.Join(args, ""), func(name string) error { return p.run(c.Context(), name) })
+			return p.answer(c.Context(), &asOfFlag{}, func() error {
+				return r.withShortName(c.Context(), strings.Join(args, ""), func(name string) error { return p.run(c.Context(), name) })
+			})
 		},
 	}
+	p.source = addSource(c, r)
+	c.Flags().SetNormalizeFunc(sinceAndUntil)
 	c.Flags().Var(&p.from, "from", "since `WHEN`: 7d, "+whenForms+" (default a week before the end)")
 	c.Flags().Var(&p.to, "to", "until `WHEN` (default now)")
 	addOutputFlag(c, &p.format, "csv")

@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 )
 
 // probeTimeout limits the wait for one server of a list.
@@ -82,4 +85,23 @@ func checkServer(server string) error {
 			redact.Servers(server))
 	}
 	return nil
+}
+
+// withSchemes completes the servers of a list that are only HOST:PORT. They get https if a flag asks
+// for TLS, or if a token would otherwise leave this host in the clear.
+func (r *remote) withSchemes(list string) string {
+	servers := strings.Split(list, ",")
+	for i, server := range servers {
+		server = strings.TrimSpace(server)
+		host, port, err := net.SplitHostPort(server)
+		if _, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || host == "" || strings.ContainsAny(host, "/@") {
+			continue
+		}
+		hasToken := r.tokenFile != "" || tokenfile.Default() != ""
+		isLocal := host == "localhost" || net.ParseIP(host).IsLoopback()
+		if servers[i] = "http://" + server; r.caFile+r.certFile != "" || (hasToken && !isLocal) {
+			servers[i] = "https://" + server
+		}
+	}
+	return strings.Join(servers, ",")
 }

@@ -162,7 +162,7 @@ func printComponent(out io.Writer, c *whatif.Component) {
 
 	was := time.Duration(c.Leaderless.Was)
 	would := time.Duration(c.Leaderless.Would)
-	if was != would {
+	if formatDuration(was) != formatDuration(would) {
 		fmt.Fprintf(out, "  without a leader for %s instead of %s\n",
 			formatDuration(would), formatDuration(was))
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -172,4 +173,9 @@ func (f *durationFlag) Set(text string) error {
 		*f = durationFlag(d)
 	}
 	return err
+}
+
+// sinceAndUntil accepts the names that kubectl and journalctl have for --from and --to.
+func sinceAndUntil(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	return pflag.NormalizedName(cmp.Or(map[string]string{"since": "from", "until": "to"}[name], name))
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -33,7 +32,7 @@ func newWhy(r *remote) *cobra.Command {
 		Long: "Explain who leads a component, what became of the leader before, and how long nobody led.\n" +
 			"The records below are the evidence, and -o wide adds their whole ids and senders. With\n" +
 			"--candidate, explain what keeps that candidate from leading.\n\n" +
-			"With a server, the end of the name is enough if only one component has it.",
+			"The end of the name is enough if only one component has it.",
 		Example: "  journald why flink-prod/restserver\n" +
 			"  journald why kube-scheduler\n" +
 			"  journald why flink-prod/restserver --at 2026-08-01T03:12:00Z\n" +
@@ -64,11 +63,7 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 		answer, err = w.explain(ctx, name)
 		return err
 	}
-	if w.file != "" {
-		err = explain(name)
-	} else {
-		err = w.evenIfForgotten(ctx, name, &w.at, explain)
-	}
+	err = w.answer(ctx, &asOfFlag{whenFlag: w.at}, func() error { return w.evenIfForgotten(ctx, name, &w.at, explain) })
 	if err != nil {
 		return err
 	}
@@ -84,17 +79,9 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 
 func (w *whyCommand) explain(ctx context.Context, name string) (*why.Answer, error) {
 	group, component, err := parseComponent(name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case w.file != "":
-		return w.fromFile(ctx, group, component)
 	}
-	return w.fromServer(ctx, group, component)
-}
-
-// fromServer gets the answer from the server.
-func (w *whyCommand) fromServer(ctx context.Context, group, component string) (*why.Answer, error) {
 	query := url.Values{}
 	for key, value := range map[string]string{"candidate": w.candidate, "at": w.at.position} {
 		if value != "" {
@@ -103,68 +90,6 @@ func (w *whyCommand) fromServer(ctx context.Context, group, component string) (*
 	}
 	answer := &why.Answer{}
 	return answer, w.get(ctx, componentPath(group, component)+"/why?"+query.Encode(), answer)
-}
-
-// fromFile computes the answer by replaying an exported file up to --at. It
-// reads on to the end of the file, and fails if --at lies beyond it.
-func (w *whyCommand) fromFile(ctx context.Context, group, component string) (*why.Answer, error) {
-	at, err := parsePosition("at", &w.at, time.Now())
-	if err != nil {
-		return nil, err
-	}
-
-	fold := why.NewFold(group, component)
-	reader := w.reader()
-	progress := w.newProgress("why", reader.Last)
-	var newestTime time.Time
-	var lastSequence uint64
-	var isSkipped bool
-	err = reader.EachFast(ctx, 0, func(records []journal.Record) error {
-		for i := range records {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-
-			r := &records[i]
-			lastSequence = r.Sequence
-			isSkipped = isSkipped || (r.Previous() < at.Sequence && at.Sequence < r.Sequence)
-
-			// Timestamps can go backward. Comparing --at with their running
-			// maximum ensures that a prefix of the journal is selected.
-			if r.Time.After(newestTime) {
-				newestTime = r.Time
-			}
-			if !at.After(r.Sequence, newestTime) {
-				fold.Add(r)
-			}
-			progress.advance(r.Sequence)
-		}
-		progress.print()
-		return nil
-	})
-	if err := progress.finish(ctx, err, notResumable); err != nil {
-		return nil, err
-	}
-	progress.clear()
-	if isSkipped {
-		return nil, usageError(fmt.Errorf("--at %s is not known: a restore has skipped this sequence", w.at.text))
-	}
-	if at.Sequence > lastSequence || at.Time.After(newestTime) {
-		return nil, usageError(fmt.Errorf("--at %s is after the newest record of %s: seq:%d, of %s",
-			w.at.text, w.file, lastSequence,
-			newestTime.Format(time.RFC3339)))
-	}
-
-	explain := fold.Explain
-	if w.candidate != "" {
-		explain = func() (*why.Answer, error) { return fold.ExplainNot(w.candidate, at.Time) }
-	}
-
-	answer, err := explain()
-	if errors.Is(err, why.ErrUnknown) {
-		return nil, negativeAnswer(err)
-	}
-	return answer, err
 }
 
 // print prints the conclusions, and then the chain of records behind them.

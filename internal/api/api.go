@@ -341,7 +341,10 @@ type Term struct {
 	EndSequence uint64    `json:"endedBy,omitzero"` // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`  // reason in the revoke, or "superseded"
 
-	// Cause tells why the term has ended.
+	// IsLate is set if the term was reported after its successor, and so has no epoch.
+	IsLate bool `json:"late,omitzero"`
+
+	// Cause tells why the term has ended, or why its holder has stopped.
 	Cause *words.Cause `json:"cause,omitzero"`
 
 	// Stopped is set if the term is open, although its holder works no more. Like

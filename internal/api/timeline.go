@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/journal/words"
+)
 
 // Timeline is one page of GET /v1/timeline: the history of many components,
 // shaped for drawing on a time axis. Each component is a lane. Its terms of
@@ -61,10 +65,13 @@ type TimelineTerm struct {
 	Since       time.Time `json:"since"`
 	Confirmed   bool      `json:"confirmed,omitzero"`
 	ConfirmedAt time.Time `json:"confirmedAt,omitzero"` // may be missing if it was before the range
-	Ended       time.Time `json:"ended,omitzero"`       // missing if the term has not ended
+	Ended       time.Time `json:"ended,omitzero"`       // missing until its holder has stopped
 	EndSequence uint64    `json:"endedBy,omitzero"`     // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"
 	Ending      string    `json:"ending,omitzero"`      // the same in words, with its cause
+
+	Cause  *words.Cause `json:"cause,omitzero"`
+	IsLate bool         `json:"late,omitzero"` // as in [Term]
 }
 
 // TimelineMark is a notable event: an order to yield, an alert, a failed health

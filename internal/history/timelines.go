@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/replay"
@@ -135,10 +136,6 @@ func (t *Timelines) extendForAWhile(ctx context.Context, index *timeline.Index, 
 	return err
 }
 
-// lateRecords is how long after the next record the journal may still tell of a
-// moment, such as that a leader had crashed or that journald was away.
-const lateRecords = time.Minute
-
 // ForReport is like [Timelines.ForRange], but the index also has the records
 // that follow a range in the past, since these may change its figures.
 func (t *Timelines) ForReport(ctx context.Context, from, to, now time.Time) (*timeline.Index, error) {
@@ -162,7 +159,7 @@ func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time
 		return nil, err
 	}
 
-	later := replay.Position{Time: hv.nextRecordTime.Add(lateRecords)}
+	later := replay.Position{Time: hv.nextRecordTime.Add(tracker.LateRecords)}
 	if hv.nextRecordTime.IsZero() || later.Time.After(now) {
 		later.Time = now
 	}

@@ -137,7 +137,7 @@ func TestReportUpToTheStartOfAFullIndex(t *testing.T) {
 		from := to.AddDate(0, 0, -2)
 		index, err := indexes.ForReport(t.Context(), from, to, time.Now())
 		require.NoError(t, err)
-		report := index.Report([]api.ComponentReport{{Group: "shop", Component: "web"}}, from, to)
+		report := index.Report([]api.ComponentReport{{Group: "shop", Component: "web"}}, from, to, nil)
 		require.Zero(t, report.RequestedFrom)
 		require.Equal(t, 48, report.Components[0].Unclear)
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
@@ -60,6 +61,7 @@ type Metrics struct {
 	identityLabels      []string
 	labeledGroupTargets map[targetKey]struct{}
 	components          map[componentKey]*componentStats
+	groups              map[string]*tracker.Track // of those components
 
 	// An intent is leader info that the targets must show. intentTimes maps the
 	// sequences of recent ones to their times, for publishLag.
@@ -76,20 +78,12 @@ type Metrics struct {
 
 	// The sources of the gauges. They are nil until Observe is called.
 	service       *service.Service
+	view          *view.View // read only under the projector's lock
 	targetTallies *Tallies
 	statusSampler *status.Sampler
 }
 
 type componentKey struct{ group, component string }
-
-// componentStats are the counters of one component.
-type componentStats struct {
-	epoch                  uint64        // epoch of the open term
-	leaderlessSince        time.Time     // start of the current gap, or zero
-	leaderlessTotal        time.Duration // sum of the gaps that have ended
-	uncountedGaps          []view.Period // those that an interrupted observer may still fill
-	leaderlessAtLastScrape time.Duration // value in the last scrape
-}
 
 const (
 	maxTargetNames    = 200
@@ -106,6 +100,7 @@ func New(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error
 		targetLabels:              map[string]struct{}{},
 		labeledGroupTargets:       map[targetKey]struct{}{},
 		components:                map[componentKey]*componentStats{},
+		groups:                    map[string]*tracker.Track{},
 		intentTimes:               map[uint64]time.Time{},
 		overflowAlertsByComponent: map[componentKey][]string{},
 		overflowAlertCounts:       map[string]int{},
@@ -173,7 +168,7 @@ func (m *Metrics) Observe(s *service.Service, own *status.Sampler) (tallies *Tal
 		defer m.mu.Unlock()
 
 		tallies = newTargetTallies(v)
-		m.service, m.targetTallies, m.statusSampler = s, tallies, own
+		m.service, m.targetTallies, m.statusSampler, m.view = s, tallies, own, v
 		for _, g := range v.Groups() {
 			for _, c := range g.Components {
 				m.trackComponent(g, c)
@@ -206,18 +201,7 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 		m.sealedRecords = max(m.sealedRecords, d.Sequence)
 	}
 	m.observePublishLag(r, result)
-	for _, c := range result.Concerned {
-		m.trackComponent(result.Group, c)
-		if stats := m.components[componentKey{result.Group.Name, c.Name}]; stats != nil {
-			if gap := result.LateGap; gap != nil && c == result.Component {
-				stats.uncountedGaps = append(stats.uncountedGaps, gap.Period)
-			}
-			stats.updateLeaderless(result.Group, c, r.Time)
-		}
-	}
-	if result.Component != nil {
-		m.countTerms(r, result)
-	}
+	m.follow(r, result)
 	if result.Component.IsForgotten() {
 		m.forget(componentKey{result.Group.Name, result.Component.Name})
 	}
@@ -226,7 +210,7 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 // forget removes the series of a component, which makes room for another. The caller must hold m.mu.
 func (m *Metrics) forget(key componentKey) {
 	delete(m.components, key)
-	for _, reason := range append(revokeLabels(), "superseded", otherLabel) {
+	for _, reason := range append(endLabels(), otherLabel) {
 		m.endedTerms.DeleteLabelValues(key.group, key.component, reason)
 	}
 }
@@ -296,69 +280,13 @@ func (m *Metrics) trackComponent(g *view.Group, c *view.Component) {
 	}
 	delete(m.overflowAlertsByComponent, key)
 	if len(m.components) < m.opts.MaxSeries {
-		m.components[key] = &componentStats{}
+		m.components[key] = &componentStats{group: m.groupTrack(g)}
+		m.components[key].track.Resume(m.view, g, c)
 		return
 	}
 	for _, a := range c.Alerts {
 		m.overflowAlertsByComponent[key] = append(m.overflowAlertsByComponent[key], a.Name)
 		m.overflowAlertCounts[a.Name]++
-	}
-}
-
-// countTerms updates the statistics of the record's component, and counts a
-// term if the record has ended one. The caller must hold m.mu.
-func (m *Metrics) countTerms(r *journal.Record, result view.Result) {
-	group, c := result.Group.Name, result.Component
-	stats := m.components[componentKey{group, c.Name}]
-	if stats == nil {
-		return
-	}
-
-	openEpoch := uint64(0)
-	if c.Term != nil {
-		openEpoch = c.Term.Epoch
-	}
-	hasEnded := stats.epoch != 0 && stats.epoch != openEpoch && (c.Term == nil || !c.Term.Continues(stats.epoch))
-	if hasEnded && r.Sequence > m.opts.Since {
-		m.endedTerms.WithLabelValues(group, c.Name, termEndReasonLabel(r)).Inc()
-	}
-	stats.epoch = openEpoch
-}
-
-func revokeLabels() []string {
-	return []string{"lost", "yielded", "shutdown", "expired", "confirm-timeout"}
-}
-
-// termEndReasonLabel returns the reason for which a term has ended, as one of a
-// few fixed words.
-func termEndReasonLabel(r *journal.Record) string {
-	revoke := journal.RevokeOf(r.Event.Data)
-	if revoke == nil {
-		return "superseded"
-	}
-	if slices.Contains(revokeLabels(), revoke.Reason) {
-		return revoke.Reason
-	}
-	return otherLabel
-}
-
-// updateLeaderless adds a gap that has ended to the total time without a
-// leader. Time without observations does not count.
-func (s *componentStats) updateLeaderless(g *view.Group, c *view.Component, now time.Time) {
-	since := c.LeaderlessSince
-	if !s.leaderlessSince.IsZero() && !s.leaderlessSince.Equal(since) {
-		end := c.LeaderlessUntil(now)
-		if !since.IsZero() {
-			end = since // the next gap has already begun
-		}
-		s.uncountedGaps = append(s.uncountedGaps, view.Period{Since: s.leaderlessSince, Until: end})
-	}
-	s.leaderlessSince = since
-	if g.HasFinalGaps(c) {
-		for _, gap := range s.uncountedGaps {
-			s.leaderlessTotal += g.ObservedDuration(c, gap)
-		}
-		s.uncountedGaps = nil
 	}
 }
 

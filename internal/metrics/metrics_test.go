@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -15,18 +17,25 @@ func TestLeaderlessTimeNeverFalls(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	at := func(seconds int) time.Time { return start.Add(time.Duration(seconds) * time.Second) }
 	var c componentStats
-	c.updateLeaderless(&view.Group{}, &view.Component{LeaderlessSince: start}, start)
-	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{LeaderlessSince: start}, at(10)))
-	c.updateLeaderless(&view.Group{}, &view.Component{}, at(9)) // the grant
-	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{}, at(11)))
-	c.updateLeaderless(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(20))
-	require.Equal(t, 14*time.Second, c.leaderlessAt(&view.Group{}, &view.Component{LeaderlessSince: at(20)}, at(25)))
+	follow(&c, &view.Component{LeaderlessSince: start}, start)
+	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: start}, at(10)))
+	follow(&c, &view.Component{}, at(9)) // the grant
+	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Component{}, at(11)))
+	follow(&c, &view.Component{LeaderlessSince: at(20)}, at(20))
+	require.Equal(t, 14*time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: at(20)}, at(25)))
 }
 
 func TestUnobservedTimeIsNotLeaderless(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	g := &view.Group{Unobserved: []view.Interruption{{Observer: "kubernetes", Since: start.Add(time.Second)}}}
-	var c componentStats
-	require.Equal(t, time.Second, c.leaderlessAt(g, &view.Component{LeaderlessSince: start}, start.Add(time.Hour)))
-	require.Equal(t, time.Second, c.leaderlessAt(g, &view.Component{}, start.Add(2*time.Hour)))
+	g := &tracker.Track{Interruptions: []view.Interruption{{Observer: "kubernetes", Since: start.Add(time.Second)}}}
+	c := componentStats{group: g}
+	follow(&c, &view.Component{LeaderlessSince: start}, start)
+	require.Equal(t, time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: start}, start.Add(time.Hour)))
+	follow(&c, &view.Component{}, start.Add(time.Hour))
+	require.Equal(t, time.Second, c.leaderlessAt(&view.Component{}, start.Add(2*time.Hour)))
+}
+
+func follow(s *componentStats, c *view.Component, now time.Time) {
+	c.Epoch = 1
+	s.follow(&tracker.Step{Record: &journal.Record{}, Result: view.Result{Group: &view.Group{}}, Now: now, Rules: view.Rules}, c)
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -136,6 +135,7 @@ type scrape struct {
 	sealedSequence  uint64 // newest sequence that a signed checkpoint covers
 	view            *view.View
 	now             time.Time // by the log's clock
+	knownUntil      time.Time // by the clock of this instance
 	report          status.Report
 
 	viewIsCurrent bool // the view is recent enough to name leaders
@@ -175,6 +175,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	size, err := served.Size()
 	state := &scrape{
 		projectorStatus: p.Status(),
+		knownUntil:      served.Now(),
 		journalSize:     size,
 		hasJournalSize:  err == nil,
 		sealedSequence:  sealed,
@@ -256,7 +257,7 @@ func collectEpochs(s *scrape, send sendSampleFunc) {
 
 func collectLeaderless(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
-		total := c.stats.leaderlessAt(s.view.Group(c.group), c.Component, time.Now())
+		total := c.stats.leaderlessAt(c.Component, s.knownUntil)
 		send(total.Seconds(), c.group, c.Name)
 	}
 }
@@ -321,17 +322,4 @@ func collectAlerts(s *scrape, send sendSampleFunc) {
 	for name, n := range s.overflowAlertCounts {
 		send(float64(n), name, otherLabel, otherLabel)
 	}
-}
-
-// leaderlessAt returns the component's time without a leader until now.
-func (s *componentStats) leaderlessAt(g *view.Group, c *view.Component, now time.Time) time.Duration {
-	s.updateLeaderless(g, c, now)
-	total := s.leaderlessTotal
-	if !s.leaderlessSince.IsZero() && c.Vacancy().End != journal.EndFinished { // that counts once a successor comes
-		total += g.ObservedDuration(c, view.Period{Since: s.leaderlessSince, Until: now})
-	}
-	// The end of a gap is the time of a record, which may be before the
-	// last scrape. But a counter must never decrease.
-	s.leaderlessAtLastScrape = max(s.leaderlessAtLastScrape, total)
-	return s.leaderlessAtLastScrape
 }

@@ -214,7 +214,7 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 		case err != nil:
 			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
 		case n.Kind == kindLeader:
-			n.why, n.Cause = answer.Summary(), answer.Cause
+			n.why, n.Cause, n.Previous = answer.Summary(), answer.Cause, answer.Previous
 		default:
 			n.why = answer.Summary()
 		}

@@ -9,8 +9,24 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// exportedLog is a journal of which nothing is known after a time.
+type exportedLog interface{ EndsAt() time.Time }
+
+// Now returns the time up to which the journal is known.
+func (s *Service) Now() time.Time {
+	if log, ok := s.opts.Log.(exportedLog); ok {
+		return log.EndsAt()
+	}
+	return time.Now().UTC()
+}
+
 // CurrentView returns a reader of the current view.
 func (s *Service) CurrentView() *history.Moment {
+	if _, ok := s.opts.Log.(exportedLog); ok {
+		return &history.Moment{Read: func(read func(*view.View, time.Time, view.Liveness)) {
+			s.opts.Projector.Read(func(v *view.View) { read(v, v.Time(), view.Liveness{}) })
+		}}
+	}
 	return &history.Moment{Read: s.opts.Projector.ReadLive}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -59,7 +60,9 @@ type simulation struct {
 
 	now       time.Time
 	decisions []namedDecision // decisions since the previous record
-	gapTimes  gapTimes
+
+	// leads is told when the simulation has a leader where the journal has none.
+	leads func(group, component string, since time.Time)
 }
 
 // namedDecision is a decision with the name of its component or group.
@@ -96,14 +99,6 @@ func newSimulation(o Options, recorded *view.View) *simulation {
 		pausedUntil:      map[string]time.Time{},
 		yieldedSessions:  map[string]string{},
 		unknownEffects:   map[string]bool{},
-		gapTimes: gapTimes{
-			expired:     live.Lapsed,
-			totalGap:    map[string]time.Duration{},
-			lastEnd:     map[string]time.Time{},
-			openSince:   map[string]time.Time{},
-			withdrawn:   map[string]bool{},
-			unconfirmed: map[string]bool{},
-		},
 	}
 }
 
@@ -126,7 +121,7 @@ func (s *simulation) advance(r *journal.Record, applied bool) ([]namedDecision, 
 		s.decideAt(deadline)
 	}
 
-	s.copyLeaseState(r.Event.Group, r.Event.Component, at)
+	s.copyLeaseState(r.Event.Group, r.Event.Component)
 	adapted := r // an invalid event has no effect
 	if r.Err == nil {
 		var err error
@@ -201,6 +196,7 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 		return copyWithData(r, &journal.Takeover{Instance: d.Instance, Rules: d.Rules}), nil
 	case *journal.Release:
 		if s.isFromOmittedYield(r, d.Session) {
+			s.noteKeptLeader(r, d)
 			return nil, nil
 		}
 	case *journal.Include, *journal.Resume, *journal.Transfer, *journal.Reject:
@@ -217,6 +213,7 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 	case *journal.Grant:
 		return s.adaptElection(r, g, d.Decision, applied), nil
 	case *journal.Revoke:
+		s.noteOtherElection(r, g)
 		if d.Decision != nil && s.isFromOmittedYield(r, d.Session) {
 			return nil, nil
 		}
@@ -359,7 +356,7 @@ func (s *simulation) noteSilence(g *view.Group, d *journal.Stale) {
 
 // copyLeaseState carries the state of the holder's lease over from the real
 // journal to the simulation.
-func (s *simulation) copyLeaseState(group, component string, now time.Time) {
+func (s *simulation) copyLeaseState(group, component string) {
 	g := s.recordedView.Group(group)
 	if g == nil || g.Components[component] == nil {
 		return
@@ -390,9 +387,6 @@ func (s *simulation) copyLeaseState(group, component string, now time.Time) {
 	}
 
 	s.view.Requeue(holder.Group, holder.Candidate)
-	if simulated := s.view.Group(group); simulated != nil && simulated.Components[component] != nil {
-		s.gapTimes.updateComponent(simulated, simulated.Components[component], now)
-	}
 }
 
 // applyRecord applies a record to the simulated view. It returns false if the
@@ -403,7 +397,6 @@ func (s *simulation) applyRecord(r *journal.Record, now time.Time) bool {
 		return false
 	}
 
-	s.gapTimes.updateAfter(r, result, s.view.Time())
 	if d := comparableDecision(&r.Event, result); d != nil {
 		d.After = r.Sequence
 		d.Time = now
@@ -506,6 +499,7 @@ func (s *simulation) carryOutOverdue() {
 
 // carryOut applies a decision at once, as if the log had stored it.
 func (s *simulation) carryOut(proposal *view.Proposal) {
+	s.noteOwnElection(proposal)
 	epoch, instance := s.view.Projector()
 	for _, e := range proposal.Events(journal.RoleProjector.Source(instance), epoch, s.now) {
 		if !s.applyRecord(&journal.Record{Sequence: s.view.Sequence(), Time: s.now, Event: e}, s.now) {
@@ -516,8 +510,35 @@ func (s *simulation) carryOut(proposal *view.Proposal) {
 	}
 }
 
-// finish adds the gaps that have not ended.
-func (s *simulation) finish() { s.gapTimes.finish(s.view, s.now) }
+// noteKeptLeader handles a release that only a recorded yield has caused. A failure would have come anyway.
+func (s *simulation) noteKeptLeader(r *journal.Record, d *journal.Release) {
+	if (words.Ending{Release: d.Reason}).Cause().Kind != words.Failover {
+		s.leads(r.Event.Group, r.Event.Component, r.Time)
+	}
+}
+
+// noteOwnElection handles a grant that the journal lacks. It counts only if it follows the same term as
+// in the journal, or if journald has not elected there at all.
+func (s *simulation) noteOwnElection(p *view.Proposal) {
+	_, isGrant := p.Data[len(p.Data)-1].(*journal.Grant)
+	recorded := s.recordedView.Component(p.Group, p.Component)
+	if !isGrant || recorded == nil {
+		return
+	}
+	if s.view.Component(p.Group, p.Component).Epoch == recorded.Epoch || s.recordedView.Group(p.Group).Policy.Election != policy.Managed {
+		s.leads(p.Group, p.Component, s.now)
+	}
+}
+
+// noteOtherElection handles the end of a term in the journal, where only the simulation has a managed election.
+func (s *simulation) noteOtherElection(r *journal.Record, g *view.Group) {
+	if g == nil || g.Policy.Election != policy.Managed || s.recordedView.Group(g.Name).Policy.Election == policy.Managed {
+		return
+	}
+	if c := g.Components[r.Event.Component]; c != nil && c.Term != nil && c.HasCandidates() {
+		s.leads(g.Name, c.Name, r.Time)
+	}
+}
 
 // yieldIgnored is the name of an alert that is not compared. It depends on the
 // holder's reaction to a yield, which is unknown if only the simulation ordered

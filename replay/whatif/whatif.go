@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
@@ -90,8 +91,8 @@ type Component struct {
 	More        int          `json:"more,omitzero"`
 }
 
-// Leaderless has the total time that a component had no leader, with the
-// journal's own policies (Was) and with the other one (Would).
+// Leaderless has the total time that a component had no leader, in the journal
+// (Was) and without the time that the other policy would have avoided (Would).
 type Leaderless struct {
 	Was   policy.Duration `json:"was"`
 	Would policy.Duration `json:"would"`
@@ -140,6 +141,13 @@ func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
 		baseline:     newSimulation(own, recorded),
 		alternative:  newSimulation(o, recorded),
 		components:   map[string]*componentDecisions{},
+		downtimes:    downtimes{},
+	}
+	for i, s := range []*simulation{c.baseline, c.alternative} {
+		s.leads = func(group, component string, since time.Time) {
+			d := c.downtimes.of(group, component)
+			d.ledFrom[i] = cmp.Or(d.ledFrom[i], since)
+		}
 	}
 
 	err := source.Each(ctx, 1, func(batch []journal.Record) error {
@@ -158,7 +166,6 @@ func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
 			nearest.Hint(o.Group, slices.Sorted(maps.Keys(c.recordedView.Groups()))))
 	}
 
-	c.finish()
 	return c.report(), nil
 }
 
@@ -172,6 +179,7 @@ type comparison struct {
 
 	components map[string]*componentDecisions // by GROUP/COMPONENT
 	records    uint64
+	downtimes  downtimes
 }
 
 // componentDecisions counts the decisions of one component in both simulations,
@@ -256,6 +264,7 @@ func (c *comparison) addStep(r *journal.Record) error {
 		return err
 	}
 	c.compareDecisions(was, would)
+	c.downtimes.follow(new(tracker.StepOf(c.recordedView, r, result)))
 	return nil
 }
 
@@ -313,12 +322,6 @@ func (cd *componentDecisions) addDifference(own, other *unmatchedDecisions, d De
 	}
 }
 
-// finish adds the gaps that have not ended.
-func (c *comparison) finish() {
-	c.baseline.finish()
-	c.alternative.finish()
-}
-
 func (c *comparison) report() Report {
 	r := Report{
 		Records: c.records,
@@ -327,11 +330,8 @@ func (c *comparison) report() Report {
 	}
 
 	// A component may have gaps without any decisions, and the reverse.
-	names := map[string]bool{}
-	for name := range c.baseline.gapTimes.totalGap {
-		names[name] = true
-	}
-	for name := range c.alternative.gapTimes.totalGap {
+	names, leaderless := map[string]bool{}, c.downtimes.finish(c.recordedView.Time())
+	for name := range leaderless {
 		names[name] = true
 	}
 	for name := range c.components {
@@ -340,6 +340,7 @@ func (c *comparison) report() Report {
 
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		component := c.componentReport(name)
+		component.Leaderless = leaderless[name]
 		for kind, n := range component.Counts {
 			sum := r.Counts[kind]
 			sum.Recorded += n.Recorded
@@ -367,10 +368,6 @@ func (c *comparison) componentReport(name string) Component {
 		Counts:      map[string]Count{},
 		Differences: differences,
 		More:        cd.differenceCount - len(differences),
-		Leaderless: Leaderless{
-			Was:   policy.Duration(c.baseline.gapTimes.totalGap[name]),
-			Would: policy.Duration(c.alternative.gapTimes.totalGap[name]),
-		},
 	}
 	for kind, n := range cd.counts {
 		component.Counts[kind] = *n

@@ -29,6 +29,10 @@ type Answer struct {
 	// seconds nobody led before the present one, if that is known.
 	Cause    *words.Cause `json:"cause,omitzero"`
 	Downtime float64      `json:"downtimeSeconds,omitzero"`
+	// Previous is that last leader. Delays names what has made the downtime long: pause,
+	// no-standby, slow-start or journald-unavailable.
+	Previous string   `json:"previous,omitzero"`
+	Delays   []string `json:"delays,omitempty"`
 
 	Points []Point `json:"points"` // facts, the most important one first
 	Chain  []Link  `json:"chain"`  // records that caused the facts, by sequence

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
@@ -29,6 +30,8 @@ type answerBuilder struct {
 	group     *view.Group
 	component *view.Component
 	lastTerm  *view.Session // the newest ended term, or nil
+	tracker   *tracker.Reader
+	downtime  *tracker.Downtime // may be nil
 
 	links map[uint64]string // the effect of each record in the chain
 }
@@ -78,7 +81,10 @@ func (q *Inquiry) newBuilder(v *view.View) (*answerBuilder, error) {
 		Points:    []Point{},
 		Chain:     []Link{},
 	}
+	reader := &tracker.Reader{Group: g, Component: c, Present: tracker.PresentOf(g, c, q.Liveness, q.Now), Live: q.Liveness, Find: q.record}
 	return &answerBuilder{
+		tracker:   reader,
+		downtime:  reader.Downtime(),
 		Answer:    a,
 		inquiry:   q,
 		group:     g,
@@ -140,9 +146,11 @@ func (b *answerBuilder) timeOf(sequence uint64) string {
 
 // holderOf returns the candidate of the term that a record is about, or "".
 func (b *answerBuilder) holderOf(data journal.Data) string {
-	terms, _ := b.component.TermHistory()
 	note, _ := data.(*journal.Watch)
-	for _, s := range terms {
+	if note == nil && journal.SessionOf(data) == "" {
+		return ""
+	}
+	for s := range b.component.AllTerms {
 		if s.ID == journal.SessionOf(data) || (note != nil && note.Cause != nil && note.Cause.Epoch == s.Epoch) {
 			return s.Candidate
 		}
@@ -241,7 +249,7 @@ func cite(sequences []uint64, effect string) []citation {
 func (b *answerBuilder) addPublishedLeader() {
 	intent := b.component.Intent
 	switch {
-	case b.component.FromObserver() && len(b.group.Targets) == 0: // its clients don't ask journald
+	case b.isObserved() && len(b.group.Targets) == 0: // its clients don't ask journald
 	case b.component.IsFromBackup():
 		b.addPoint("shown", nil, "journald publishes no address until there is news of this election.")
 	case intent == nil:
@@ -264,8 +272,7 @@ func earlyConfirm(c *view.Component) uint64 {
 	if c.Intent == nil || c.Intent.Sequence != c.Intent.Epoch {
 		return 0
 	}
-	terms, _ := c.TermHistory()
-	for _, t := range terms {
+	for t := range c.AllTerms {
 		if t.Epoch == c.Intent.Epoch && t.Intent < t.Epoch {
 			return t.Intent
 		}

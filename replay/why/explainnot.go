@@ -44,9 +44,7 @@ func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*An
 		b.AsOf = now
 	}
 
-	// Heartbeats are not in the journal. The zero Liveness assumes that all
-	// candidates are alive.
-	obstacles := b.group.Obstacles(b.component, cand, b.AsOf, view.Liveness{})
+	obstacles := b.group.Obstacles(b.component, cand, b.AsOf, b.inquiry.Liveness)
 	if b.group.Candidates[candidate] != cand {
 		// The candidate leads or has never joined, so there is no more
 		// to explain.
@@ -95,7 +93,7 @@ func (b *answerBuilder) addFormerLeader(cand *view.Candidate, obstacles []view.O
 		return slices.Contains([]string{"leads", "held-down", "stopping"}, obstacle.Name)
 	})
 	if b.lastTerm != nil && b.lastTerm.Candidate == cand.Name && !isExplained {
-		b.addEndedTerm("led", b.lastTerm)
+		b.addEnding("led", b.tracker.Outline(b.lastTerm))
 	}
 }
 
@@ -104,7 +102,11 @@ func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle
 	until := words.Until(obstacle.Until)
 	switch obstacle.Name {
 	case "leads":
-		b.addLeading(obstacle.Name, b.component.Term)
+		if b.hasStopped() {
+			b.addEnding("led", b.tracker.Open())
+		} else {
+			b.addLeading(obstacle.Name, b.component.Term)
+		}
 	case "not-joined":
 		b.addNotJoined(cand)
 	case "excluded":
@@ -169,6 +171,10 @@ func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) 
 			"The agent of %s has been silent since %s.", cand.Name, words.Time(cand.Silent.Since))
 		return
 	case "lapsed":
+		if cand.Expired == 0 { // only the heartbeats show it
+			b.addPoint(obstacle.Name, nil, "%s has stopped renewing, so it can't take over.", cand.Name)
+			return
+		}
 		b.addPoint(obstacle.Name, []citation{{cand.Expired, "its lease had expired"}},
 			"The lease of %s had expired by %s, and it has not reported since.", cand.Name, b.timeOf(cand.Expired))
 		return
@@ -204,9 +210,13 @@ func (b *answerBuilder) addHealth(cand *view.Candidate, obstacle view.Obstacle) 
 func (b *answerBuilder) addFit(cand *view.Candidate) {
 	cited := []citation{{cand.JoinedAnew, "it may lead"}}
 	switch term := b.component.Term; {
-	case b.group.Paused && b.group.Policy.Election == policy.Managed && (term == nil || term.Released):
+	case !b.unheardSince(cand).IsZero():
+		b.addPoint("unknown", cited, "It is not known whether %s can take over: no heartbeat was seen since %s.",
+			cand.Name, words.Time(b.unheardSince(cand)))
+		return
+	case b.group.Paused && b.group.Policy.Election == policy.Managed && (term == nil || b.hasStopped()):
 		b.addPoint("fit", cited, "Only the pause keeps %s from being elected.", cand.Name)
-	case term != nil && !term.Released:
+	case term != nil && !b.hasStopped():
 		b.addPoint("fit", append(cited, citation{term.Epoch, "it opened the term"}),
 			"%s is a standby that can take over, but %s has been the leader since %s.", cand.Name, term.Candidate, words.Time(term.Since))
 	case b.group.Policy.Election == policy.Managed:
@@ -215,9 +225,13 @@ func (b *answerBuilder) addFit(cand *view.Candidate) {
 		b.addPoint("fit", cited, "%s can take over, but has not won the system's own election.", cand.Name)
 	}
 
+	if b.inquiry.Liveness.Proven == nil && !b.inquiry.Now.IsZero() {
+		b.addPoint("fit", nil, "The journal has no heartbeats, so %s may have stopped shortly before.", cand.Name)
+	}
+
 	// The ranking starts with the eligible candidates, best first. Name
 	// those that are ahead of this one.
-	for _, ranked := range b.group.RankCandidates(b.component, b.AsOf, view.Liveness{}) {
+	for _, ranked := range b.group.RankCandidates(b.component, b.AsOf, b.inquiry.Liveness) {
 		if len(ranked.Obstacles) > 0 || ranked.Candidate == cand.Name {
 			break
 		}
@@ -231,4 +245,19 @@ func (b *answerBuilder) addFit(cand *view.Candidate) {
 		cited := []citation{{other.JoinedAnew, "it comes first"}}
 		b.addPoint("fit", cited, "%s would be chosen before %s: it %s.", other.Name, cand.Name, advantage)
 	}
+}
+
+// unheardSince returns the last sign of life of a candidate that has missed two heartbeats, or else zero. Its
+// lease may still run, and only the active instance would notice the end of that.
+func (b *answerBuilder) unheardSince(cand *view.Candidate) time.Time {
+	live, lease := b.inquiry.Liveness, b.group.Policy.Lease
+	if live.Proven == nil {
+		return time.Time{}
+	}
+	proven := live.Proven(view.Holder{Group: b.group.Name, Candidate: cand.Name, Incarnation: cand.Incarnation})
+	overdue := b.inquiry.Now.Add(-3 * time.Duration(lease.RenewEvery))
+	if proven.After(overdue) || b.tracker.Find(cand.JoinedAnew).Time.After(overdue) {
+		return time.Time{}
+	}
+	return proven
 }

@@ -109,7 +109,7 @@ func (f *Fold) referencedRecords() []uint64 {
 		return []uint64{takeover}
 	}
 
-	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy, takeover)
+	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy, g.LastPause.Ordered, g.LastPause.Resumed, takeover)
 	for _, p := range g.Pending {
 		roots = append(roots, p.Sequence)
 	}
@@ -132,8 +132,9 @@ func (f *Fold) referencedRecords() []uint64 {
 	// The hold-down of a candidate may come from another component.
 	for _, c := range g.Components {
 		roots = append(roots, componentRecords(c)...)
-		if last := lastLeader(g, c); last != nil {
-			roots = append(roots, last.Ended)
+		if last := g.LastLeader(c); last != nil {
+			note := g.EndNote(c, last.Epoch)
+			roots = append(roots, last.Epoch, last.Ended, note.Told, note.Stop)
 		}
 	}
 	return roots
@@ -147,16 +148,22 @@ func componentRecords(c *view.Component) []uint64 {
 	}
 	roots = append(roots, c.Evidence.Sequences()...)
 	if t := c.Term; t != nil {
-		roots = append(roots, t.Held, t.ReleasedBy)
+		roots = append(roots, t.Held, t.ReleasedBy, t.ConfirmedBy)
+		if t.Notes != nil && t.Notes.Wait != nil {
+			roots = append(roots, t.Notes.Wait.Join, t.Notes.Wait.Pause.Ordered, t.Notes.Wait.Pause.Resumed)
+		}
 		if t.Yield != nil {
 			roots = append(roots, t.Yield.Sequence)
 		}
 	}
 	if last := c.LastEndedTerm(); last != nil {
-		roots = append(roots, last.Ended, c.CauseRecord(last.Epoch))
+		roots = append(roots, last.Epoch, last.Ended, c.CauseRecord(last.Epoch))
 	}
 	if h := c.Handover; h != nil {
 		roots = append(roots, h.Told, h.Released)
+		for _, s := range h.LateReports {
+			roots = append(roots, s.Epoch, s.Ended)
+		}
 		for _, s := range h.Stopping {
 			roots = append(roots, s.Sequence)
 		}

@@ -96,3 +96,9 @@ func (q *Inquiry) getOrRequest(sequence uint64) (record knownEvent, ok bool) {
 	}
 	return record, record.event.Data != nil
 }
+
+// record is getOrRequest for the tracker.
+func (q *Inquiry) record(sequence uint64) *journal.Record {
+	known, _ := q.getOrRequest(sequence)
+	return &journal.Record{Time: known.time, Event: known.event}
+}

@@ -3,12 +3,10 @@ package why
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"time"
 
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -22,8 +20,8 @@ func (b *answerBuilder) addInterruption() {
 	if i := b.component.OpenInterruption(); i != nil {
 		cause = i.Reason + ","
 	}
-	if t := b.component.Term; since.IsZero() && t != nil {
-		since, cause = b.inquiry.Liveness.UnprovenSince(b.group, t, b.inquiry.Now), "no renewal was seen"
+	if since.IsZero() {
+		since, cause = b.tracker.Present.UnknownSince, "no renewal was seen"
 	}
 	if !since.IsZero() {
 		b.addPoint("leader", nil, "The leader is unknown: %s since %s. The last known state follows.", cause, words.Time(since))
@@ -64,145 +62,85 @@ func (b *answerBuilder) addLeading(topic string, term *view.Term) {
 // addStoppedHolder explains a term that is open although its holder works no more.
 // It reports whether that is the case.
 func (b *answerBuilder) addStoppedHolder(term *view.Term) bool {
-	cited, stop := b.grantCitations(term), cmp.Or(term.ReleasedBy, b.group.HolderLeft(term))
-	ending, stopped := words.Ending{}, term.StoppedAt()
-	switch {
-	case term.Released || stop != 0:
-		cited = append(cited, citation{stop, term.Candidate + " has stopped"})
-		ending.IsReleased, ending.Reason = true, words.Released
-		ending.Add(b.data(stop))
-	case term.HasLapsed() || b.inquiry.Liveness.HasLapsed(b.group, term):
-		ending.Reason, stopped = words.Expired, cmp.Or(stopped, b.inquiry.Liveness.ProvenUntil(b.group, term))
+	switch cited := b.grantCitations(term); {
+	case b.hasStopped():
+		b.addPoint("leader", nil, "Nobody leads.")
+		b.addPredecessor()
 	case term.Stopped == 0:
 		return false
 	case term.Ready == "false":
 		b.addPoint("leader", cited, "%s holds the lock, but %s.", term.Candidate, term.ReadyReason)
-		return true
 	default:
-		b.addPoint("leader", cited, "Nobody leads: %s stopped working at %s.", term.Candidate, words.Time(stopped))
-		return true
+		b.addPoint("leader", cited, "Nobody leads: %s stopped working at %s.", term.Candidate, words.Time(term.StoppedAt()))
 	}
-	b.addPoint("leader", nil, "Nobody leads.")
-	b.addEnding("previous", cited, &view.Session{Candidate: term.Candidate, Epoch: term.Epoch}, ending, stopped)
 	return true
 }
 
-// lastLeader returns the newest ended term in which somebody has worked, or else the
-// newest. In a managed group work begins with the confirmation, so the terms without one
-// are part of the downtime.
-func lastLeader(g *view.Group, c *view.Component) *view.Session {
-	for _, s := range slices.Backward(c.Sessions) {
-		if s.Confirmed != 0 && g.Policy.Election == policy.Managed {
-			return &s
-		}
-	}
-	return c.LastEndedTerm()
+// hasStopped reports whether a term is open whose holder has stopped for good.
+func (b *answerBuilder) hasStopped() bool {
+	return b.component.Term != nil && b.tracker.Open().Term(b.tracker.Find).Ending.IsOver
 }
 
 // addPredecessor adds what became of the last leader.
 func (b *answerBuilder) addPredecessor() {
-	switch last := lastLeader(b.group, b.component); {
-	case last == nil && b.component.FromObserver():
+	switch last := b.tracker.LastLeader(); {
+	case last == nil && b.isObserved():
 		b.addPoint("previous", nil, "journald did not see the earlier terms.")
 	case last == nil:
 		b.addPoint("previous", nil, "It is the first leader in the journal.")
 	default:
-		b.addEndedTerm("previous", last)
-		if idle := b.lastTerm; idle.Epoch != last.Epoch {
+		b.addEnding("previous", last)
+		if idle := b.lastTerm; idle != nil && idle.Epoch > last.Epoch {
 			b.addPoint("previous", []citation{{idle.Ended, "it ended a term without work"}},
 				"A term of %s followed, which ended before its work began.", idle.Candidate)
 		}
 	}
 }
 
-// addEndedTerm adds how and why a term has ended.
-func (b *answerBuilder) addEndedTerm(topic string, last *view.Session) {
-	var ending words.Ending
-	cited := []citation{{last.Ended, "it ended the term of " + last.Candidate}}
-	if h := b.component.Handover; h != nil && last.Epoch == b.lastTerm.Epoch {
-		ending, cited = b.yieldOf(h.Told, last.Candidate, cited)
-		ending.Add(b.data(h.Released))
-		cited = append(cited, citation{h.Released, last.Candidate + " had stopped"})
-	}
-	ending.AddEnd(b.data(last.Ended), b.data)
-	record, _ := b.inquiry.getOrRequest(last.Ended)
-	stopped := cmp.Or(last.Period().Until, record.time)
-	if d, _ := journal.DecisionOf(record.event.Data); d != nil && ending.Release == "lost" {
-		if takeover, ok := b.inquiry.getOrRequest(d.Projector); ok && takeover.time.After(stopped) {
-			ending.FoundReason = "journald was away until " + words.Time(takeover.time)
-			cited = append(cited, citation{d.Projector, "journald had returned"})
-		}
-	}
-	b.addEnding(topic, cited, last, ending, stopped)
+// isObserved reports whether the newest term comes from an observer, or from another system's log.
+func (b *answerBuilder) isObserved() bool {
+	grant := &b.tracker.Find(b.component.Epoch).Event
+	_, isGrant := grant.Data.(*journal.Grant)
+	return b.component.FromObserver() || (isGrant && grant.Role() == journal.RoleObserver)
 }
 
-// addEnding adds the end of a term, with what an observer has found. stopped may be zero.
-func (b *answerBuilder) addEnding(topic string, cited []citation, term *view.Session, ending words.Ending, stopped time.Time) {
-	found := b.component.CauseRecord(term.Epoch)
-	ending.Add(b.data(found))
-	b.Cause = new(ending.Cause())
+// addEnding adds how and why a term has ended.
+func (b *answerBuilder) addEnding(topic string, o *tracker.Outline) {
+	term := o.Term(b.tracker.Find)
+	ending := term.Ending
+	b.Previous, b.Cause = term.Candidate, new(ending.Cause())
 
 	did, why := ending.Phrases()
-	if next := b.component.Term; b.Cause.Name == words.Superseded && next != nil && stopped.Before(next.Since) {
-		did, why = "stopped working", "" // an observer has dated that after the next term was recorded
+	if next := b.component.Term; b.Cause.Name == words.Superseded && next != nil && term.Until.Before(next.Since) {
+		did, why = "stopped working", "" // older rules keep only the time of what an observer has found late
 	}
 	switch {
-	case stopped.IsZero():
-	case ending.End == journal.EndUnmeasured || !b.wasObservedAt(stopped):
-		did += " at or before " + words.Time(stopped)
+	case term.Until.IsZero():
+	case ending.End == journal.EndUnmeasured || !b.tracker.WasObservedAt(term.Until):
+		did += " at or before " + words.Time(term.Until)
 	default:
-		did += " at " + words.Time(stopped)
+		did += " at " + words.Time(term.Until)
 	}
 	text := term.Candidate + " " + did + words.Because(why) + "."
-	if why == "" && b.Cause.Kind == words.Failover {
+	if why == "" && b.Cause.Kind == words.Failover && (b.Cause.Name != "lost" || !b.wasDelayedBy(tracker.Unavailable)) {
 		text += " The cause is not known."
 	}
 	if ending.Incident != "" {
 		text += " This was part of " + ending.Incident + "."
 	}
-	b.addPoint(topic, append(cited, citation{found, "it has the cause"}), "%s", text)
+	b.addPoint(topic, b.citeEnd(o), "%s", text)
 }
 
-// wasObservedAt reports whether a time is more than the first sight of the next leader.
-func (b *answerBuilder) wasObservedAt(at time.Time) bool {
-	isNextBegin := b.component.Term != nil && b.component.Term.Since.Equal(at)
-	return !isNextBegin || b.group.ObservedDuration(b.component, view.Period{Since: at.Add(-time.Millisecond), Until: at}) > 0
-}
-
-// addDowntime adds the present time without a leader, or the one before the
-// present term.
-func (b *answerBuilder) addDowntime() {
-	c, last := b.component, lastLeader(b.group, b.component)
-	switch {
-	case c.HasEnded():
-		b.addPoint("downtime", nil, "The election ended at %s, and needs no leader.", words.Time(c.Handover.EndedAt))
-	case !b.group.UnobservedSince(c).IsZero():
-	case !c.LeaderlessSince.IsZero():
-		b.addPoint("downtime", nil, "Nobody has led since %s.", words.Time(c.LeaderlessSince))
-		b.Points[len(b.Points)-1].Since = c.LeaderlessSince
-	case c.Term == nil || b.inquiry.Liveness.HasLapsed(b.group, c.Term): // the journal does not have this gap yet
-	case last != nil && last.Until != 0 && c.Term.Began != 0:
-		b.addPastDowntime(last)
+func (b *answerBuilder) citeEnd(o *tracker.Outline) []citation {
+	if o.Late != nil {
+		return []citation{{o.Epoch, "it reported the term late"}, {o.Ended, "it reported its end"}}
 	}
-}
-
-func (b *answerBuilder) addPastDowntime(last *view.Session) {
-	gap := view.Period{Since: last.Period().Until, Until: b.component.LeaderlessUntil(b.AsOf)}
-	length, revoke := gap.Until.Sub(gap.Since), journal.RevokeOf(b.data(last.Ended))
-	switch {
-	case b.group.ObservedDuration(b.component, gap) < length-time.Millisecond || !b.wasObservedAt(gap.Since):
-		b.addPoint("downtime", nil, "The downtime is not known, since the election was not observed.")
-		return
-	case length < time.Millisecond:
-		return
-	case revoke != nil && revoke.End == journal.EndUnmeasured:
-		b.addPoint("downtime", nil, "Nobody led for at least %s.", words.Duration(length))
-	case revoke != nil && revoke.Lease != nil && b.Cause != nil && b.Cause.Name == words.Expired:
-		b.addPoint("downtime", nil, "Nobody led for %s, counted from its last renewal.", words.Duration(length))
-	default:
-		b.addPoint("downtime", nil, "Nobody led for %s.", words.Duration(length))
+	cited := []citation{{o.Ended, "it ended the term of " + o.Candidate}}
+	if o.Ended == 0 {
+		cited = b.grantCitations(b.component.Term)
 	}
-	b.Downtime = length.Seconds()
+	_, cited = b.yieldOf(o.Note.Told, o.Candidate, cited)
+	return append(cited, citation{o.Note.Stop, o.Candidate + " had stopped"}, citation{o.CauseBy, "it has the cause"})
 }
 
 // observedLeaders returns a clause about the leaders in targets that journald

@@ -45,6 +45,7 @@ func TestOutageOfJournald(t *testing.T) {
 	}
 	add(30, 30, a, "g", "c", &journal.Confirm{Candidate: "a", Session: "2", Address: "a", Attempt: 1})
 
-	require.Equal(t, "a has led since 00:00:30 UTC. a lost its lease at 00:00:13 UTC: journald was away until 00:00:30 UTC. "+
-		"A term of a followed, which ended before its work began. Nobody led for 17 s.", explainFor(t, records, "c", "").Summary())
+	require.Equal(t, "a has led since 00:00:30 UTC. a lost its lease at 00:00:13 UTC. "+
+		"A term of a followed, which ended before its work began. Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.",
+		explainFor(t, records, "c", "").Summary())
 }

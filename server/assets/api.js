@@ -62,6 +62,7 @@
  * @property {string} [confirmedAt]
  * @property {string} [ended]
  * @property {number} [endedBy]
+ * @property {string} [stopped] of an open term
  * @property {{says: string}} [cause]
  */
 /** @typedef {{terms: Term[], next?: string}} History */

@@ -100,7 +100,7 @@ export class ComponentView {
    * @param {History} history
    */
   async readEvents({ terms }) {
-    const from = "seq:" + (terms[1]?.epoch ?? 1);
+    const from = "seq:" + (terms.filter((t) => t.epoch)[1]?.epoch ?? 1);
     const page = await get("/v1/events", { ...this.scope, from, to: this.at, limit: 1000 }, this.host.signal);
     this.addEvents(page.records);
     this.eventsNote = page.next ? `Stored events after record ${page.records.at(-1).sequence} are left out. The command lists all.` : "";
@@ -181,7 +181,7 @@ const explanation = ({ points, chain }) => [
  * @param {number} sequence
  */
 function nextChange(terms, sequence) {
-  const current = terms.find((t) => t.epoch <= sequence && (t.endedBy ?? 0) > sequence);
+  const current = terms.find((t) => t.epoch && t.epoch <= sequence && (t.endedBy ?? 0) > sequence);
   const next = terms.find((t) => t.epoch > sequence && (current || t !== terms[0]));
   return (current || next) && h("p", { class: "later" }, h("b", {}, "Later: "),
     current?.ended && sentence(`on ${exact(Date.parse(current.ended))}, ${current.candidate} ${current.ending}. `),
@@ -208,11 +208,12 @@ function historyTable({ terms, next }) {
   if (!terms.length) return h("p", { class: "faint" }, "There was no leader yet.");
   return [
     table(["Leader", "From", "For", "End"], terms.map((term) => [
-      term.epoch, [holder(term.candidate), h("small", { class: "line" }, term.address !== term.candidate && name(term.address ?? "not confirmed"))],
+      term.epoch || term.session, [holder(term.candidate), h("small", { class: "line" }, term.address !== term.candidate && name(term.address ?? "not confirmed"))],
       [timeLink(term.since, term.epoch), term.sender && h("small", { class: "line" }, name(term.sender))],
-      term.ended ? duration(Date.parse(term.ended) - Date.parse(term.since)) : age(term.since),
-      term.endedBy ? h("a", { href: recordLink(term.endedBy) }, sentence(term.cause?.says ?? "ended")) : "still leads",
+      term.ended || term.stopped ? duration(Date.parse(term.ended ?? term.stopped ?? "") - Date.parse(term.since)) : age(term.since),
+      term.endedBy ? h("a", { href: recordLink(term.endedBy) }, sentence(term.cause?.says ?? "ended"))
+        : term.stopped ? sentence(term.cause?.says ?? "stopped working") : "still leads",
     ])),
-    next && h("p", {}, h("a", { href: momentLink("seq:" + (terms[terms.length - 1].epoch - 1)) }, "Go back to older terms")),
+    next && h("p", {}, h("a", { href: momentLink("seq:" + (Math.min(...terms.map((t) => t.epoch || Infinity)) - 1)) }, "Go back to older terms")),
   ];
 }

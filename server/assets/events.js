@@ -62,7 +62,7 @@ export const verdictOf = (record) => [badge(record.verdict ?? "unknown"), record
  * @param {number} sequence
  */
 export const timeLink = (time, sequence) =>
-  h("a", { href: momentLink("seq:" + sequence), class: "when", title: "Show everything at " + time }, exact(Date.parse(time)));
+  h("a", { href: momentLink(sequence ? "seq:" + sequence : time), class: "when", title: "Show everything at " + time }, exact(Date.parse(time)));
 
 /** @param {JournalRecord[]} records */
 export const eventsTable = (records) => table(["Record", "Time", "Event", "Verdict", "Sender", "Proof"], records.map((r) => [

@@ -32,7 +32,7 @@ func layers() [][]string {
 }
 
 // pure are the packages without a clock and without I/O, together with whatever they are built of.
-func pure() []string { return []string{"policy", "journal", "view", "replay/seal"} }
+func pure() []string { return []string{"policy", "journal", "view", "internal/tracker", "replay/seal"} }
 
 // layer is where a package stands: the longest entry that it is, or is below, and the number of its layer.
 func layer(dir string) (entry string, number int) {
@@ -101,7 +101,7 @@ func wires(dir string) bool {
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
 	return []string{
-		"lib", "wire", "api", "access", "nats", "observer", "sim", "history", "backup",
+		"lib", "tracker", "wire", "api", "access", "nats", "observer", "sim", "history", "backup",
 		"service", "metrics", "backends", "notify", "node", "testenv",
 	}
 }

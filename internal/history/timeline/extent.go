@@ -6,6 +6,8 @@ import (
 	"time"
 	"unique"
 
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 )
 
@@ -74,6 +76,11 @@ func (x *Index) Prepend(older *Index) {
 	}
 	x.start, x.isFull, x.journalBegan = older.start, older.isFull, older.journalBegan
 	x.entryCount += older.entryCount
+	for _, l := range x.lanes {
+		x.entryCount -= l.entries()
+		l.earlier = slices.DeleteFunc(l.earlier, func(c tracker.Correction) bool { return x.correct(l, c) })
+		x.entryCount += l.entries()
+	}
 	x.trim()
 }
 
@@ -99,24 +106,17 @@ func (l *lane) prepend(older *lane, boundary uint64) {
 		}
 		e, old := l.terms[0].ending.Value(), open.ending.Value()
 		e.Release, e.Incident = cmp.Or(e.Release, old.Release), cmp.Or(e.Incident, old.Incident)
+		if old.IsReleased && (words.Ending{Release: old.Release}).Cause().Kind == words.Failover {
+			e.Release = old.Release // a lapse has not replaced it
+		}
 		e.Found, e.FoundReason = cmp.Or(e.Found, old.Found), cmp.Or(e.FoundReason, old.FoundReason)
 		l.terms[0].ending = unique.Make(e)
 		older.terms = older.terms[:len(older.terms)-1]
 	}
 	l.terms = concat(older.terms, l.terms)
 	l.marks = concat(older.marks, l.marks)
-	l.gaps = concat(older.gaps, l.gaps)
-	l.vacancies = concat(older.vacancies, l.vacancies)
-	l.earlierGaps = concat(older.earlierGaps, slices.DeleteFunc(l.earlierGaps, l.shortenTerm))
-	l.earlierCauses = concat(older.earlierCauses, slices.DeleteFunc(l.earlierCauses, l.explainTerm))
-
-	// Work that went on at the boundary may have begun with an earlier term.
-	if older.ledSince.isSet() && len(l.work) > 0 {
-		l.work[0].since = older.ledSince
-	} else if older.ledSince.isSet() && l.ledSince.isSet() {
-		l.ledSince = older.ledSince
-	}
-	l.work = concat(older.work, l.work)
+	l.earlier = concat(older.earlier, l.earlier)
+	l.track.Prepend(&older.track)
 
 	// The state of a target where the two histories meet is in both. Keep the
 	// older copy, which has the time at which that state began.
@@ -163,9 +163,9 @@ func (x *Index) trim() {
 func (x *Index) trimLane(l *lane) {
 	l.terms = dropEndedEntries(x, l.terms, func(i int) journalPoint { return l.terms[i].ended })
 	l.marks = dropEndedEntries(x, l.marks, func(i int) journalPoint { return l.marks[i].at })
-	l.gaps = dropEndedEntries(x, l.gaps, func(i int) journalPoint { return l.gaps[i].until })
-	l.vacancies = dropEndedEntries(x, l.vacancies, func(i int) journalPoint { return l.vacancies[i].until })
-	l.work = dropEndedEntries(x, l.work, func(i int) journalPoint { return l.work[i].until })
+	unknown, periods := l.track.Unknown, l.track.Periods
+	l.track.Unknown = dropEndedEntries(x, unknown, func(i int) journalPoint { return pointAt(unknown[i].Sequence, unknown[i].Until) })
+	l.track.Periods = dropEndedEntries(x, periods, func(i int) journalPoint { return journalPoint{periods[i].Sequence, periods[i].Until} })
 	for _, t := range l.targets {
 		t.spans = dropEndedEntries(x, t.spans, t.spanEnd)
 	}

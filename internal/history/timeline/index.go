@@ -12,8 +12,8 @@ import (
 	"time"
 	"unique"
 
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
 )
@@ -45,8 +45,8 @@ type Index struct {
 	maxEntries int
 	isFull     bool // old entries were dropped, so Prepend has no effect
 
-	journalBegan time.Time // time of record 1, if the index has had it
-	rules        int       // version of the rules at end
+	journalBegan time.Time  // time of record 1, if the index has had it
+	view         *view.View // the one that Add follows
 }
 
 // componentKey names a component, or a group if component is empty.
@@ -60,19 +60,14 @@ type lane struct {
 	terms      []term
 	targets    []*targetHistory
 	marks      []eventMark
-	gaps       []observationGap
-
-	// The times with and without a leader that have ended.
-	work, vacancies []period
-	present
+	track      tracker.Track
 
 	// forgotten is the record with which the view has dropped the lane's subject, or 0. The lane
 	// then counts for the limit, and goes with that record.
 	forgotten uint64
 
-	// earlierGaps were found late, and shorten terms from before the index.
-	earlierGaps   []*view.LateGap
-	earlierCauses []*journal.TermCause // the same for causes
+	// earlier has the corrections of terms from before the index.
+	earlier []tracker.Correction
 }
 
 // journalPoint is the sequence and the time of a record. The time is kept as
@@ -83,21 +78,13 @@ type journalPoint struct {
 }
 
 func pointAt(sequence uint64, t time.Time) journalPoint {
-	if t.IsZero() {
-		return journalPoint{sequence: sequence}
-	}
-	return journalPoint{sequence: sequence, unixNanos: t.UnixNano()}
+	return journalPoint{sequence, tracker.Nanos(t)}
 }
 
 // isSet reports whether p refers to a record. Sequences start at 1.
 func (p journalPoint) isSet() bool { return p.sequence != 0 }
 
-func (p journalPoint) time() time.Time {
-	if p.unixNanos == 0 {
-		return time.Time{}
-	}
-	return time.Unix(0, p.unixNanos).UTC()
-}
+func (p journalPoint) time() time.Time { return tracker.Time(p.unixNanos) }
 
 // internedString is an interned string, since names and reasons repeat.
 type internedString = unique.Handle[string]
@@ -111,14 +98,6 @@ func shortReason(s string) string {
 		return strings.ToValidUTF8(s[:maxReasonBytes], "") + "…"
 	}
 	return s
-}
-
-// term is one period of leadership. The sequence of granted is its epoch. While
-// the term is open, ended is unset.
-type term struct {
-	granted, confirmed, ended journalPoint
-	candidate                 internedString
-	ending                    unique.Handle[ending]
 }
 
 // targetHistory is the history of one component's entry in one target.
@@ -143,10 +122,6 @@ type eventMark struct {
 // health check.
 type markIdentity struct{ kind, name, candidate string }
 
-// observationGap is a period in which a group's elections could not be
-// observed.
-type observationGap struct{ since, until journalPoint }
-
 // stateRemoved is the state of a target that no longer shows a component.
 const stateRemoved = "removed"
 
@@ -154,27 +129,22 @@ const stateRemoved = "removed"
 // limit entries it drops the oldest ones.
 func New(v *view.View, limit int) *Index {
 	at := pointAt(v.Sequence(), v.Time())
-	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit, rules: v.Rules()}
+	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit, view: v}
 	for _, g := range v.Groups() {
-		x.updateObservers(g)
+		x.lane(g.Name, "").track.Resume(v, g, nil)
 		for _, c := range g.Components {
 			l := x.lane(g.Name, c.Name)
-			x.beginPeriods(l, g, c)
+			l.track.Resume(v, g, c)
 			if c.Epoch != 0 {
 				l.firstGrant = at
 			}
 			if c.Term != nil {
-				l.terms = []term{newTerm(c.Term)}
-				l.terms[0].confirmed.sequence = c.Term.ConfirmedBy
+				l.terms = []term{newTerm(new(l.track.OpenTerm(g, c)))}
 			}
 			x.updateTargets(l, g, c)
 		}
 	}
 	return x
-}
-
-func newTerm(t *view.Term) term {
-	return term{granted: pointAt(t.Epoch, t.Since), candidate: unique.Make(t.Candidate), ending: unique.Make(ending{}.whileOpen(t, nil))}
 }
 
 // lane returns the indexed history of a component, creating it if necessary.
@@ -188,95 +158,34 @@ func (x *Index) lane(group, component string) *lane {
 	return l
 }
 
-// Add indexes the next record, with the result of applying it to the view.
+// Add indexes the next record, with the result of applying it to the view of [New].
 func (x *Index) Add(r *journal.Record, result view.Result) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	x.end = journalPoint{sequence: r.Sequence, unixNanos: max(x.end.unixNanos, r.Time.UnixNano())}
+	x.end = pointAt(r.Sequence, x.view.Time())
 	if r.Sequence == 1 {
 		x.journalBegan = x.end.time()
-	}
-	if d, ok := r.Event.Data.(*journal.Takeover); ok && result.Verdict == view.Applied {
-		x.rules = d.Rules
 	}
 	g := result.Group
 	if g == nil {
 		return
 	}
 
-	for _, c := range result.Concerned {
+	step := tracker.StepOf(x.view, r, result)
+	for _, c := range step.Components() {
 		l := x.lane(g.Name, c.Name)
-		x.updateTerms(l, c, r)
-		x.updatePeriods(l, g, c, r.Event.Data, x.occurredAt(r, result, c))
+		x.follow(l, &step, c)
 		x.updateTargets(l, g, c)
 	}
-	if result.LateGap != nil {
-		x.insertVacancy(x.lane(g.Name, result.Component.Name), result.LateGap)
+	if step.Interruption() != nil && x.lane(g.Name, "").track.UpdateGroup(&step) != nil {
+		x.entryCount++
 	}
 	if result.Verdict == view.Applied {
 		x.addEvent(g, &r.Event)
 	}
 	x.noteForgotten(r, result)
 	x.trim()
-}
-
-// openTerm returns the term that has not ended, or nil.
-func (l *lane) openTerm() *term {
-	if n := len(l.terms); n > 0 && !l.terms[n-1].ended.isSet() {
-		return &l.terms[n-1]
-	}
-	return nil
-}
-
-// updateTerms ends, begins and confirms terms so that l matches c, the state of
-// the component after r. It compares states rather than interpreting the
-// record, so that the rules for terms exist only in package view.
-func (x *Index) updateTerms(l *lane, c *view.Component, r *journal.Record) {
-	// An observer dates its events itself. Clamp the time, so that a term is
-	// never confirmed or ended before it began.
-	recordPoint := func(t *term) journalPoint {
-		return journalPoint{sequence: r.Sequence, unixNanos: max(t.granted.unixNanos, view.OccurredAt(r).UnixNano())}
-	}
-
-	if t := l.openTerm(); t != nil && c.Term != nil && c.Term.Continues(t.granted.sequence) {
-		*t = newTerm(c.Term)
-	} else if t != nil && (c.Term == nil || c.Term.Epoch != t.granted.sequence) {
-		t.ended = recordPoint(t)
-		if n := len(c.Sessions); n > 0 && c.Sessions[n-1].Until != 0 {
-			t.ended = pointAt(r.Sequence, c.Sessions[n-1].Period().Until)
-		}
-		t.ending = unique.Make(t.ending.Value().atEnd(t.candidate.Value(), c, r.Event.Data))
-		x.entryCount++
-	}
-	if c.Term == nil {
-		return
-	}
-
-	if l.openTerm() == nil {
-		l.terms = append(l.terms, newTerm(c.Term))
-	}
-	t := l.openTerm()
-	if e := t.ending.Value().whileOpen(c.Term, r.Event.Data); e != t.ending.Value() {
-		t.ending = unique.Make(e)
-	}
-	if !l.firstGrant.isSet() {
-		l.firstGrant = t.granted
-	}
-	if c.Term.ConfirmedBy == r.Sequence {
-		t.confirmed = recordPoint(t)
-		if c.Term.Notes != nil && c.Term.Notes.RecordedAt.After(c.Term.Since) {
-			t.confirmed.unixNanos = t.granted.unixNanos // both were reported late
-		}
-	}
-}
-
-// EndReason returns the reason for which an event has ended a term.
-func EndReason(data journal.Data) string {
-	if d := journal.RevokeOf(data); d != nil {
-		return d.Reason
-	}
-	return words.Superseded
 }
 
 // updateTargets starts a new span for each target of c that has changed, and
@@ -350,8 +259,7 @@ func (x *Index) addSpan(t *targetHistory, state string, entry *journal.LeaderInf
 	})
 }
 
-// addEvent indexes yields, alerts, failed health runs, interruptions of an
-// observer, and changes of the targets by a new policy.
+// addEvent indexes yields, alerts and failed health runs.
 func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 	switch d := e.Data.(type) {
 	case *journal.Yield:
@@ -365,24 +273,6 @@ func (x *Index) addEvent(g *view.Group, e *journal.Event) {
 				name:      d.Check,
 				candidate: d.Candidate,
 			}, d.Reason)
-		}
-	case *journal.Watch:
-		if c := g.Components[e.Component]; d.Cause != nil && c != nil && c.CauseRecord(d.Cause.Epoch) == x.end.sequence {
-			if l := x.lane(g.Name, c.Name); !l.explainTerm(d.Cause) && !x.isFull {
-				l.earlierCauses = append(l.earlierCauses, d.Cause)
-			}
-		}
-		if !d.Since.IsZero() && d.Vacant == "" && d.Reason == "" {
-			x.updateObservers(g)
-			if !d.Until.IsZero() {
-				x.addUnobserved(x.lane(g.Name, ""), d.Since, d.Until)
-			}
-		}
-	case *journal.Policy: // may change the targets of all components
-		for _, c := range g.Components {
-			l := x.lane(g.Name, c.Name)
-			l.isOnlyObserved = g.IsOnlyObserved(c)
-			x.updateTargets(l, g, c)
 		}
 	}
 }

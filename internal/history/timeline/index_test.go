@@ -18,8 +18,7 @@ import (
 const noLimit = 1 << 30
 
 // fold applies a generated journal, and calls each after each record.
-func fold(t *testing.T, each func(*view.View, *journal.Record, view.Result)) *view.View {
-	v := view.New()
+func fold(t *testing.T, v *view.View, each func(*view.View, *journal.Record, view.Result)) *view.View {
 	source := generate.Source{Seed: 1, Records: 4000, Groups: 2, Components: 2, InvalidEvery: 100}
 	require.NoError(t, source.Each(t.Context(), 1, func(batch []journal.Record) error {
 		for i := range batch {
@@ -48,9 +47,9 @@ func requireSame(t *testing.T, want, got *Index, r Range) {
 // had then.
 func TestIndexAgreesWithView(t *testing.T) {
 	x := New(view.New(), noLimit)
-	fold(t, func(_ *view.View, r *journal.Record, result view.Result) { x.Add(r, result) })
+	fold(t, x.view, func(_ *view.View, r *journal.Record, result view.Result) { x.Add(r, result) })
 	want := map[string]int{}
-	last := fold(t, func(_ *view.View, r *journal.Record, result view.Result) {
+	last := fold(t, view.New(), func(_ *view.View, r *journal.Record, result view.Result) {
 		if run, ok := r.Event.Data.(*journal.Health); result.Verdict == view.Applied && (!ok || run.Status == "fail") {
 			want[r.Event.Data.Kind()]++
 		}
@@ -93,8 +92,9 @@ func TestIndexAgreesWithView(t *testing.T) {
 }
 
 func TestPrependedPartsEqualTheWhole(t *testing.T) {
-	whole, parts := New(view.New(), noLimit), []*Index{New(view.New(), noLimit)}
-	fold(t, func(v *view.View, r *journal.Record, result view.Result) {
+	whole := New(view.New(), noLimit)
+	parts := []*Index{New(whole.view, noLimit)}
+	fold(t, whole.view, func(v *view.View, r *journal.Record, result view.Result) {
 		whole.Add(r, result)
 		parts[0].Add(r, result)
 		if r.Sequence%13 == 0 {
@@ -112,8 +112,9 @@ func TestPrependedPartsEqualTheWhole(t *testing.T) {
 
 func TestFullIndexIsCompleteWithinItsExtent(t *testing.T) {
 	const limit = 200
-	whole, small := New(view.New(), noLimit), New(view.New(), limit)
-	fold(t, func(_ *view.View, r *journal.Record, result view.Result) {
+	v := view.New()
+	whole, small := New(v, noLimit), New(v, limit)
+	fold(t, v, func(_ *view.View, r *journal.Record, result view.Result) {
 		whole.Add(r, result)
 		small.Add(r, result)
 		require.LessOrEqual(t, small.entryCount, limit)

@@ -2,12 +2,14 @@ package timeline
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 	"time"
 	"unique"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
@@ -69,14 +71,7 @@ func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 		out.Terms = append(out.Terms, t.toAPI())
 	}
 
-	for _, v := range slices.Backward(l.vacancies) {
-		if r.overlaps(v.since, v.until) && len(out.Gaps) < maxLaneEntries {
-			out.Gaps = append(out.Gaps, api.TimelineGap{Since: v.since.time(), Until: v.until.time()})
-		}
-	}
-	if since := l.leaderlessSince; !since.IsZero() && !r.To.After(0, since) {
-		out.Gaps = slices.Insert(out.Gaps, 0, api.TimelineGap{Since: since})
-	}
+	out.Gaps = l.gapsIn(r)
 	count := len(out.Terms) + len(out.Gaps)
 	for _, t := range l.targets {
 		if targetLane := t.spansInRange(r); len(targetLane.Spans) > 0 {
@@ -88,6 +83,20 @@ func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 	return count
 }
 
+// gapsIn returns the times without a leader that overlap r, the newest first.
+func (l *lane) gapsIn(r Range) (gaps []api.TimelineGap) {
+	for _, p := range slices.Backward(l.track.All(math.MaxInt64, tracker.Present{})) {
+		since, until := journalPoint{p.Sequence, p.Since}, journalPoint{p.Sequence, p.Until}
+		if p.IsOpen {
+			until = journalPoint{}
+		}
+		if p.Kind == tracker.Gap && p.Length() > 0 && r.overlaps(since, until) && len(gaps) < maxLaneEntries {
+			gaps = append(gaps, api.TimelineGap{Since: since.time(), Until: until.time()})
+		}
+	}
+	return gaps
+}
+
 func (t *term) toAPI() api.TimelineTerm {
 	out := api.TimelineTerm{
 		Epoch:       t.granted.sequence,
@@ -96,10 +105,12 @@ func (t *term) toAPI() api.TimelineTerm {
 		Confirmed:   t.confirmed.isSet(),
 		ConfirmedAt: t.confirmed.time(),
 	}
-	if t.ended.isSet() {
-		out.Ended = t.ended.time()
-		out.EndSequence = t.ended.sequence
-		out.Reason, out.Ending = t.ending.Value().Reason, t.ending.Value().Cause().Says
+	if e := t.ending.Value(); e.IsOver && t.ended.unixNanos != 0 {
+		out.Ended, out.EndSequence, out.Cause = t.ended.time(), t.ended.sequence, new(e.Cause())
+		out.Reason, out.Ending = cmp.Or(e.Reason, out.Cause.Name), out.Cause.Says
+	}
+	if t.isLate {
+		out.Epoch, out.IsLate = 0, true
 	}
 	return out
 }
@@ -212,13 +223,13 @@ func (x *Index) Unobserved(group, component string, r Range) (out []api.Unobserv
 		return nil
 	}
 
-	for _, g := range l.gaps {
-		if r.overlaps(g.since, g.until) {
+	for _, g := range l.track.Unknown {
+		if r.overlaps(pointAt(g.Sequence, g.Since), pointAt(g.Sequence, g.Until)) {
 			out = append(out, api.UnobservedPeriod{
 				Group:     group,
 				Component: component,
-				Since:     g.since.time(),
-				Until:     g.until.time(),
+				Since:     g.Since,
+				Until:     g.Until,
 			})
 		}
 	}

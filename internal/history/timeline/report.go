@@ -2,11 +2,12 @@ package timeline
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -20,8 +21,8 @@ const maxCauses = 20
 // shorter range, and says so.
 //
 // Only the names of the components need to be set. One that had neither a term nor
-// a need for one in the range is left out.
-func (x *Index) Report(components []api.ComponentReport, from, to time.Time) *api.Report {
+// a need for one in the range is left out. present is by group and component, and may be nil.
+func (x *Index) Report(components []api.ComponentReport, from, to time.Time, present map[[2]string]tracker.Present) *api.Report {
 	for {
 		extent := x.Extent()
 		r := &api.Report{From: from, To: to, Components: make([]api.ComponentReport, 0, len(components))}
@@ -36,7 +37,7 @@ func (x *Index) Report(components []api.ComponentReport, from, to time.Time) *ap
 		}
 
 		for _, c := range components {
-			if x.fillReport(&c, interval{r.From.UnixNano(), to.UnixNano()}) {
+			if x.fillReport(&c, tracker.Between(r.From, to), present[[2]string{c.Group, c.Component}]) {
 				r.Components = append(r.Components, c)
 			}
 		}
@@ -50,120 +51,43 @@ func (x *Index) Report(components []api.ComponentReport, from, to time.Time) *ap
 }
 
 // fillReport sets the figures of a component, and reports whether it has any.
-func (x *Index) fillReport(out *api.ComponentReport, r interval) bool {
+func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present tracker.Present) bool {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	l := x.lanes[componentKey{out.Group, out.Component}]
-	if l == nil || r.length() == 0 {
+	if l == nil || r.Length() == 0 {
 		return false
 	}
 
-	t := tally{within: r, ownHidden: l.unobservedIn(r)}
-	t.allHidden = union(append(x.lanes[componentKey{out.Group, ""}].unobservedIn(r), t.ownHidden...))
-	for _, p := range l.work {
-		t.addWork(p)
+	var group *tracker.Track
+	if g := x.lanes[componentKey{out.Group, ""}]; g != nil {
+		group = &g.track
 	}
-	for _, p := range l.vacancies {
-		t.addVacancy(p)
-	}
-	open := period{since: l.ledSince, until: journalPoint{unixNanos: r.until}, isOnlyObserved: l.isOnlyObserved}
-	if l.ledSince.isSet() {
-		t.addWork(open)
-	}
-	if !l.leaderlessSince.IsZero() {
-		open.since = pointAt(x.end.sequence, l.leaderlessSince)
-		t.addVacancy(open)
-	}
-
-	t.fill(out)
+	window := l.track.Window(r, group, present)
+	f := window.Sum(l.track.All(math.MaxInt64, present))
+	out.Availability = api.Availability(f.Led, f.Downtime)
+	out.Led, out.Downtime, out.Unobserved = f.Led.Seconds(), f.Downtime.Seconds(), f.Unknown.Seconds()
+	out.Outages, out.LongestOutage, out.LongestOutageSince = f.Outages, f.Longest.Length().Seconds(), tracker.Time(f.Longest.Since)
 	l.countCauses(out, r)
-	return t.hasPeriods || out.Unobserved > 0 || len(out.Causes) > 0
-}
-
-// tally adds up the periods of one component within a range.
-type tally struct {
-	within interval
-	// ownHidden has the times in which the component alone was not observed, and
-	// allHidden also those of its group.
-	ownHidden, allHidden []interval
-
-	hasPeriods, isOnlyObserved bool
-	led, downtime              time.Duration
-	outages                    int
-	longest                    interval
-}
-
-// observed returns the parts of a period that lie in the range, and were observed.
-func (t *tally) observed(p period) []interval {
-	part := interval{p.since.unixNanos, p.until.unixNanos}.clip(t.within)
-	if part.length() == 0 {
-		return nil
-	}
-	t.hasPeriods, t.isOnlyObserved = true, t.isOnlyObserved || p.isOnlyObserved
-	if p.isOnlyObserved {
-		return part.without(t.allHidden)
-	}
-	return part.without(t.ownHidden)
-}
-
-func (t *tally) addWork(p period) { t.led += totalLength(t.observed(p)) }
-
-func (t *tally) addVacancy(p period) {
-	for _, part := range t.observed(p) {
-		t.outages++
-		t.downtime += part.length()
-		if p.isLate {
-			t.led -= part.length()
-		}
-		if part.length() > t.longest.length() {
-			t.longest = part
-		}
-	}
-}
-
-func (t *tally) fill(out *api.ComponentReport) {
-	led, hidden := max(t.led, 0), t.ownHidden
-	if t.isOnlyObserved {
-		hidden = t.allHidden
-	}
-	out.Availability = api.Availability(led, t.downtime)
-	out.Led, out.Downtime, out.Unobserved = led.Seconds(), t.downtime.Seconds(), totalLength(hidden).Seconds()
-	out.Outages, out.LongestOutage = t.outages, t.longest.length().Seconds()
-	out.LongestOutageSince = journalPoint{unixNanos: t.longest.since}.time()
-}
-
-// unobservedIn returns the times of a range in which a component or a group was
-// not observed, as by [union]. l may be nil.
-func (l *lane) unobservedIn(r interval) (hidden []interval) {
-	if l == nil {
-		return nil
-	}
-	for _, g := range l.gaps {
-		hidden = append(hidden, interval{g.since.unixNanos, g.until.unixNanos}.clip(r))
-	}
-	if !l.unobservedSince.IsZero() {
-		hidden = append(hidden, interval{l.unobservedSince.UnixNano(), r.until}.clip(r))
-	}
-	return union(hidden)
+	return f != tracker.Figures{} || len(out.Causes) > 0
 }
 
 // maxIncidents is the number of incidents that a report names for a component.
 const maxIncidents = 100
 
-// countCauses counts the terms that ended in a range. The end of a whole
-// election is no change of its leader, nor is a grant to a candidate that had no lease.
-func (l *lane) countCauses(out *api.ComponentReport, r interval) {
+// countCauses counts the terms whose holders have stopped in a range.
+func (l *lane) countCauses(out *api.ComponentReport, r tracker.Interval) {
 	counts := map[api.CauseCount]int{}
 	for i := range l.terms {
 		t := &l.terms[i]
-		if !t.ended.isSet() || t.ended.unixNanos <= r.since || t.ended.unixNanos > r.until {
+		if t.ended.unixNanos <= r.Since || t.ended.unixNanos > r.Until {
 			continue
 		}
 		e := t.ending.Value()
-		if e.isUnmeasured {
+		if e.IsUnmeasured {
 			out.Unmeasured++
 		}
-		if e.End != journal.EndDeleted && (!e.hasNotWorked || e.Release != "lost") {
+		if e.IsChange() {
 			cause := e.Cause()
 			counts[api.CauseCount{Cause: cause.Name, Kind: cause.Kind}]++
 		}

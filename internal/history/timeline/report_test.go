@@ -100,15 +100,15 @@ func requireAgreement(t *testing.T, records []journal.Record, partSizes ...int) 
 	whole, names := indexOf(records, noLimit, noLimit)
 	to := whole.end.time().Add(time.Minute)
 	for _, from := range []time.Time{first.Add(-time.Hour), first.Add(to.Sub(first) / 3), records[len(records)/2].Time.UTC()} {
-		report := whole.Report(names, from, to)
+		report := whole.Report(names, from, to, nil)
 		require.Zero(t, report.RequestedFrom)
 		require.Equal(t, figuresOfReplay(t, records, from, to), figuresOfReport(report), "from %s", from)
 		for _, size := range partSizes {
 			joined, _ := indexOf(records, size, noLimit)
-			require.Equal(t, report, joined.Report(names, from, to), "from %s, in parts of %d", from, size)
+			require.Equal(t, report, joined.Report(names, from, to, nil), "from %s, in parts of %d", from, size)
 		}
 	}
-	return whole.Report(names, first.Add(-time.Hour), to)
+	return whole.Report(names, first.Add(-time.Hour), to, nil)
 }
 
 func TestReportAgreesWithReplayOnScenarios(t *testing.T) {
@@ -137,7 +137,7 @@ func TestReportAgreesWithReplayOnScenarios(t *testing.T) {
 }
 
 func generated(t *testing.T) (records []journal.Record) {
-	fold(t, func(_ *view.View, r *journal.Record, _ view.Result) { records = append(records, *r) })
+	fold(t, view.New(), func(_ *view.View, r *journal.Record, _ view.Result) { records = append(records, *r) })
 	return records
 }
 
@@ -153,7 +153,7 @@ func TestReportOfAPartSaysSo(t *testing.T) {
 	records := generated(t)
 	whole, names := indexOf(records, noLimit, noLimit)
 	from, to := records[0].Time.Add(-time.Hour), whole.end.time()
-	require.True(t, records[0].Time.Equal(whole.Report(names, from, to).JournalBegan))
+	require.True(t, records[0].Time.Equal(whole.Report(names, from, to, nil).JournalBegan))
 
 	full, _ := indexOf(records, noLimit, 200)
 	v := view.New()
@@ -165,13 +165,13 @@ func TestReportOfAPartSaysSo(t *testing.T) {
 		young.Add(&records[i], v.Apply(&records[i]))
 	}
 	for _, x := range []*Index{full, young} {
-		got := x.Report(names, from, to)
+		got := x.Report(names, from, to, nil)
 		require.Equal(t, from, got.RequestedFrom)
 		require.Equal(t, x == young, got.IsStillIndexing)
 		require.True(t, got.From.After(records[0].Time))
 		require.Len(t, got.Components, 4)
-		require.Equal(t, whole.Report(names, got.From, to).Components, got.Components)
-		require.Empty(t, x.Report(names, from, records[10].Time).Components)
+		require.Equal(t, whole.Report(names, got.From, to, nil).Components, got.Components)
+		require.Empty(t, x.Report(names, from, records[10].Time, nil).Components)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestReportOfAnObservedElection(t *testing.T) {
 
 	// A range that ends between the crash and its record has the crash.
 	x, names := indexOf(s.records, noLimit, noLimit)
-	early := x.Report(names, second(50), second(110)).Components[0]
+	early := x.Report(names, second(50), second(110), nil).Components[0]
 	require.Equal(t, []any{50.0, 10.0, 1}, []any{early.Led, early.Downtime, early.Failovers})
 }
 

@@ -40,6 +40,8 @@ const (
 	ManagedOnRequest Feature = 5 // rule ManagedOnRequest
 	Causes           Feature = 5 // rule Cause
 
+	Accounts Feature = 6 // rules Lapse and LateTerm, and the notes from which ends and downtime are explained
+
 	TermOrder     Feature = 6 // rules TermOrder, Correction, Overtaken, EarlyConfirm, ReleasedFold and Relay
 	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
 	ClockSteps    Feature = 6 // rule ClockStep

@@ -1,0 +1,100 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"unique"
+
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// term is a [tracker.Term] in little memory. The sequence of granted is its epoch. While the
+// term is open, ended has no sequence, and a time only if the holder has stopped.
+type term struct {
+	granted, confirmed, ended journalPoint
+	candidate                 internedString
+	ending                    unique.Handle[tracker.Ending] // few combinations occur, so terms share them
+	isLate                    bool
+}
+
+func newTerm(t *tracker.Term) term {
+	return term{
+		granted: pointAt(t.Epoch, t.Since), confirmed: pointAt(t.ConfirmedBy, t.ConfirmedAt), ended: pointAt(t.EndedBy, t.Until),
+		candidate: unique.Make(t.Candidate), ending: shortEnding(t.Ending), isLate: t.IsLate,
+	}
+}
+
+func shortEnding(e tracker.Ending) unique.Handle[tracker.Ending] {
+	for _, text := range []*string{&e.YieldReason, &e.Release, &e.Reason, &e.FoundReason, &e.Incident} {
+		*text = shortReason(*text)
+	}
+	return unique.Make(e)
+}
+
+// openTerm returns the term that has not ended, or nil.
+func (l *lane) openTerm() *term {
+	if n := len(l.terms); n > 0 && !l.terms[n-1].ended.isSet() {
+		return &l.terms[n-1]
+	}
+	return nil
+}
+
+// entries returns the number of the lane's terms and periods that have ended.
+func (l *lane) entries() int {
+	n := len(l.terms) + len(l.track.Periods) + len(l.track.Unknown)
+	if l.openTerm() != nil {
+		n--
+	}
+	return n
+}
+
+// follow stores what the tracker makes of a step.
+func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
+	x.entryCount -= l.entries()
+	change := l.track.Update(s, c)
+	if change.Ended != nil {
+		*l.openTerm() = newTerm(change.Ended)
+	}
+	if change.Began {
+		l.terms = append(l.terms, term{})
+	}
+	switch s.Record.Event.Data.(type) {
+	case *journal.Push, *journal.Health: // most records are of these kinds, which change no term
+	default:
+		if c.Term != nil {
+			*l.openTerm() = newTerm(new(l.track.OpenTerm(s.Group, c)))
+			l.firstGrant = cmp.Or(l.firstGrant, l.openTerm().granted)
+		}
+	}
+	for _, correction := range change.Corrections {
+		if !x.correct(l, correction) && !x.isFull {
+			l.earlier = append(l.earlier, correction)
+		}
+	}
+	x.entryCount += l.entries()
+}
+
+// correct applies later news to its term. It reports whether the lane reaches back to that.
+func (x *Index) correct(l *lane, c tracker.Correction) bool {
+	for i := range slices.Backward(l.terms) {
+		switch t := &l.terms[i]; {
+		case t.granted.sequence == c.Epoch && c.Late != nil:
+			*t = newTerm(c.Late)
+		case t.granted.sequence == c.Epoch:
+			until, ending := c.Apply(t.ended.time(), t.ending.Value())
+			t.ended, t.ending = pointAt(t.ended.sequence, until), shortEnding(ending)
+		case c.Late != nil && t.granted.time().Before(c.Late.Since):
+			l.terms = slices.Insert(l.terms, i+1, newTerm(c.Late))
+		default:
+			continue
+		}
+		return true
+	}
+	isFirst := c.Late != nil && c.Late.Until.After(x.start.time())
+	if isFirst {
+		l.terms = slices.Insert(l.terms, 0, newTerm(c.Late))
+	}
+	return isFirst
+}

@@ -1,0 +1,110 @@
+package metrics
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/view"
+)
+
+// componentStats are the counters of one component.
+type componentStats struct {
+	track   tracker.Track
+	group   *tracker.Track
+	counted uint64        // epoch of the last term whose end was counted
+	settled time.Duration // the downtime that has left the track
+	scraped time.Duration // the downtime in the last scrape
+}
+
+// groupTrack returns the track of a group. The caller must hold m.mu.
+func (m *Metrics) groupTrack(g *view.Group) *tracker.Track {
+	if m.groups[g.Name] == nil {
+		m.groups[g.Name] = &tracker.Track{}
+		m.groups[g.Name].Resume(m.view, g, nil)
+	}
+	return m.groups[g.Name]
+}
+
+// follow passes a record to the tracks of the components with series. The caller must hold m.mu.
+func (m *Metrics) follow(r *journal.Record, result view.Result) {
+	g := result.Group
+	if g == nil || m.view == nil {
+		return
+	}
+	step := tracker.StepOf(m.view, r, result)
+	if step.Interruption() != nil && m.groups[g.Name] != nil {
+		m.groups[g.Name].UpdateGroup(&step)
+	}
+	for _, c := range step.Components() {
+		m.trackComponent(g, c)
+		if stats := m.components[componentKey{g.Name, c.Name}]; stats != nil {
+			if over := stats.follow(&step, c); over != nil && r.Sequence > m.opts.Since {
+				m.endedTerms.WithLabelValues(g.Name, c.Name, endLabel(over.Ending)).Inc()
+			}
+		}
+	}
+	if g.IsForgotten() {
+		delete(m.groups, g.Name)
+	}
+}
+
+// follow returns the term that the step has ended, or nil. A failure counts at once,
+// since without a standby its term stays open.
+func (s *componentStats) follow(step *tracker.Step, c *view.Component) *tracker.Term {
+	change := s.track.Update(step, c)
+	s.settled += change.FirstWait // scrapes have counted it, and a counter can't take that back
+	if step.Group.HasFinalGaps(c) {
+		s.settled += s.track.Downtime(s.group, s.track.Settle())
+	}
+
+	over := change.Ended
+	if over == nil {
+		over = s.failedTerm(step.Group, c)
+	}
+	if over == nil || over.Epoch == s.counted {
+		return nil
+	}
+	s.counted = over.Epoch
+	return over
+}
+
+// failedTerm returns the open term if its holder has failed, or else nil.
+func (s *componentStats) failedTerm(g *view.Group, c *view.Component) *tracker.Term {
+	if c.Term == nil || c.Term.Stopped == 0 {
+		return nil
+	}
+	if t := s.track.OpenTerm(g, c); t.Ending.IsOver && slices.Contains(failureLabels(), endLabel(t.Ending)) {
+		return &t
+	}
+	return nil
+}
+
+func failureLabels() []string { return []string{"failed", "lost", words.Expired, "confirm-timeout"} }
+
+func endLabels() []string { return append(failureLabels(), "yielded", "shutdown", words.Superseded) }
+
+// endLabel returns the reason for which a term has ended, as one of a few fixed words.
+func endLabel(e tracker.Ending) string {
+	e.Found = "" // an observer's causes have too many names
+	if name := e.Cause().Name; slices.Contains(failureLabels(), name) {
+		return name
+	}
+	if slices.Contains(endLabels(), e.Reason) {
+		return e.Reason
+	}
+	return otherLabel
+}
+
+// leaderlessAt returns the component's time without a leader until now.
+func (s *componentStats) leaderlessAt(c *view.Component, now time.Time) time.Duration {
+	periods := s.track.All(tracker.Nanos(now), tracker.Present{})
+	if c.Vacancy().End == journal.EndFinished { // that counts once a successor comes
+		periods = slices.DeleteFunc(periods, func(p tracker.Period) bool { return p.IsOpen })
+	}
+	// A late record may shorten a gap, but a counter must never decrease.
+	s.scraped = max(s.scraped, s.settled+s.track.Downtime(s.group, periods))
+	return s.scraped
+}

@@ -1,0 +1,81 @@
+//go:build !race
+
+package offline
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
+	"github.com/leadership-journal/journald/journal"
+)
+
+func answersOn(t *testing.T, records []journal.Record, then time.Time) answers {
+	return ask(t, open(t, func(fn func([]journal.Record) error) error { return fn(records) }, nil), then)
+}
+
+func TestWhyNamesWhatMadeTheDowntimeLong(t *testing.T) {
+	const (
+		led = "name: x\npolicy: {election: managed, lease: {duration: 15s}}\nsteps: [{join: {candidate: a, components: [c]}}, " +
+			"{confirm: {component: c, session: S1, address: a}}, {advance: 1m}, "
+		standby       = "{join: {candidate: b, components: [c]}}, "
+		crash         = "{leave: {candidate: a, reason: 'failed: exit status 3'}}, "
+		confirm       = "{confirm: {component: c, session: S2, address: b}}"
+		pause, resume = "{pause: {actor: o, reason: network work}}, ", "{resume: {actor: o, reason: done}}, "
+		wait          = "{advance: 8s}, "
+	)
+	for steps, want := range map[string]string{
+		standby + crash + confirm:                                                 "exit status 3.",
+		standby + crash + wait + confirm:                                          "Nobody led for 8 s. b took 8 s to start after its election.",
+		crash + wait + standby + confirm:                                          "Nobody led for 8 s. No standby could take over until 00:01:08 UTC.",
+		pause + resume + crash + wait + standby + confirm:                         "Nobody led for 8 s. No standby could take over until 00:01:08 UTC.",
+		standby + pause + crash + wait + resume + confirm + ", " + pause + resume: "for 8 s. The failover waited for a pause (network work) until 00:01:08 UTC.",
+		crash:                   "Nobody has led since 00:01:00 UTC. No standby can take over.",
+		standby + pause + crash: "Nobody has led since 00:01:00 UTC. The failover waits for a pause (network work).",
+	} {
+		records := scenariotest.Text(t, led+strings.TrimSuffix(steps, ", ")+"]")
+		a := answersOn(t, records, records[len(records)-1].Time)
+		require.True(t, strings.HasSuffix(a.Why.Summary(), want), a.Why.Summary())
+		require.Equal(t, 1, a.figures().Failovers, "also while the term is open")
+	}
+}
+
+func second(n int) time.Time { return time.Date(2020, 1, 1, 0, 0, n, 0, time.UTC) }
+
+// report stores a service's event at one second that is dated at another.
+func (s *story) report(stored, dated int, data journal.Data) {
+	s.now = second(stored)
+	s.add("candidate/x", "c", second(dated), data)
+}
+
+// This checks rule LateTerm.
+func TestTermThatIsReportedAfterItsSuccessor(t *testing.T) {
+	s := emptyStory(t)
+	s.report(0, 0, &journal.Grant{Candidate: "a", Session: "a"})
+	s.confirm("candidate/a", "a", "a", s.now)
+	s.report(10, 10, &journal.Revoke{Session: "a", Reason: "shutdown"})
+	s.report(50, 50, &journal.Grant{Candidate: "c", Session: "c"})
+	s.report(60, 12, &journal.Grant{Candidate: "b", Session: "b"})
+	s.confirm("candidate/b", "b", "b", second(12))
+	s.report(60, 47, &journal.Revoke{Session: "b", Reason: "lost"})
+
+	a := answersOn(t, s.records, second(30))
+	require.Len(t, a.History.Terms, 3)
+	b := a.History.Terms[1]
+	require.Equal(t, []any{"b", true, uint64(0), second(12), second(47)}, []any{b.Address, b.IsLate, b.Epoch, b.Since, b.Ended})
+	require.Equal(t, []any{5.0, 55.0, 1, "b", 3.0}, []any{a.figures().Downtime, a.figures().Led, a.figures().Failovers, a.Why.Previous, a.Why.Downtime})
+	require.Contains(t, a.WhyThen.Summary(), "b has led since 00:00:12")
+}
+
+func TestLeaderThatIsLostBeforeItsAddressArrives(t *testing.T) {
+	s := emptyStory(t)
+	s.report(0, 0, &journal.Grant{Candidate: "a", Session: "a"})
+	s.report(10, 10, &journal.Revoke{Session: "a", Reason: "lost"})
+	s.report(40, 0, &journal.Confirm{Candidate: "a", Session: "a", Address: "a", Attempt: 1})
+	a := answersOn(t, s.records, second(30))
+	require.Contains(t, a.Why.Summary(), "Nobody has led since 00:00:10")
+	require.Equal(t, new(25.0), a.figures().Availability)
+}

@@ -1,0 +1,45 @@
+package offline
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/view"
+)
+
+// snapshotEvery is the number of records between snapshots. Without them each page of
+// a long history would be replayed from the first record.
+const snapshotEvery = 200_000
+
+func (s *spool) addSnapshot(v *view.View) error {
+	var text bytes.Buffer
+	if err := v.Snapshot(&text); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.snapshots = append(s.snapshots, spooledSnapshot{archive.Snapshot{Sequence: v.Sequence(), Time: v.Time()}, s.size, int64(text.Len())})
+	return s.write(text.Bytes())
+}
+
+// View implements [server.Archive].
+func (s *spool) View(_ context.Context, fits func(archive.Snapshot) bool) (*view.View, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, snapshot := range slices.Backward(s.snapshots) {
+		if fits(snapshot.Snapshot) {
+			return view.Restore(io.NewSectionReader(s.file, snapshot.offset, snapshot.length))
+		}
+	}
+	return view.New(), nil
+}
+
+// List implements [server.Archive]. The snapshots are no part of the export, so none is offered.
+func (*spool) List(context.Context) ([]archive.Snapshot, error) { return nil, nil }
+
+// Text implements [server.Archive].
+func (*spool) Text(context.Context, archive.Snapshot) ([]byte, error) { return nil, os.ErrNotExist }

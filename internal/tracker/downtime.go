@@ -1,0 +1,138 @@
+package tracker
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Downtime is the present time without a leader, or the one before the present leader.
+type Downtime struct {
+	view.Period        // Until is zero while it lasts
+	IsKnown     bool   // the election was observed all the time
+	After       Ending // of the leader before, if the downtime is over
+	Delays      []Delay
+}
+
+// Delay is something that has made a downtime long.
+type Delay struct {
+	Name        string
+	view.Period        // Until is zero while it lasts
+	Record      uint64 // the one that shows it, or 0
+}
+
+// The names of delays.
+const (
+	Paused      = "pause"
+	NoStandby   = "no-standby"
+	SlowStart   = "slow-start"
+	Unavailable = "journald-unavailable"
+)
+
+// Downtime returns the newest downtime, or nil.
+func (r *Reader) Downtime() *Downtime {
+	g, c := r.Group, r.Component
+	if since := cmp.Or(g.DownSince(c), r.Present.LapsedSince); !since.IsZero() {
+		return &Downtime{Period: view.Period{Since: since}, IsKnown: g.UnobservedSince(c).IsZero(), Delays: r.presentDelays()}
+	}
+	if c.Term == nil || c.Term.Stopped != 0 {
+		return nil
+	}
+
+	var before Term
+	last, wait := r.LastLeader(), &view.Wait{}
+	if last != nil && !last.isIdle {
+		before = last.Term(r.Find)
+	}
+	if n := c.Term.Notes; n != nil && n.Wait != nil {
+		wait = n.Wait
+	}
+	d := &Downtime{Period: view.Period{Since: later(wait.Start(), before.Until), Until: c.LeaderlessUntil(c.Term.Since)}, After: before.Ending}
+	// Under the rules before Downtime only an observer's records have the times of the work.
+	if d.Since.IsZero() || (c.Term.Began == 0 && r.Find(c.Epoch).Event.Role() != journal.RoleObserver) {
+		return nil
+	}
+	d.IsKnown = g.ObservedDuration(c, d.Period) >= d.Until.Sub(d.Since)-time.Millisecond && r.WasObservedAt(d.Since)
+	if d.IsKnown && last != nil && d.Until.Sub(d.Since) >= view.LongWait {
+		d.Delays = r.delays(d.Period, last, wait)
+	}
+	return d
+}
+
+// WasObservedAt reports whether a time is more than the first sight of the present leader.
+func (r *Reader) WasObservedAt(at time.Time) bool {
+	isNextBegin := r.Component.Term != nil && r.Component.Term.Since.Equal(at)
+	return !isNextBegin || r.Group.ObservedDuration(r.Component, view.Period{Since: at.Add(-time.Millisecond), Until: at}) > 0
+}
+
+// presentDelays returns what keeps journald from electing the next leader.
+func (r *Reader) presentDelays() []Delay {
+	g, c := r.Group, r.Component
+	isStarting := c.Term != nil && !r.Open().Term(r.Find).Ending.IsOver
+	switch {
+	case g.Policy.Election != policy.Managed || c.Epoch == 0 || isStarting:
+	case g.Paused:
+		return []Delay{{Name: Paused, Record: g.PausedBy}}
+	case !g.HasStandby(c, r.Live):
+		return []Delay{{Name: NoStandby}}
+	}
+	return nil
+}
+
+// delays returns what the present leader's election and start have waited for, apart from the old lease.
+func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays []Delay) {
+	t, since := r.Component.Term, gap.Since
+	add := func(name string, until time.Time, record uint64) {
+		if until.Sub(since) >= view.LongWait {
+			delays = append(delays, Delay{Name: name, Period: view.Period{Since: since, Until: until}, Record: record})
+			since = until
+		}
+	}
+	// A candidate that has joined long before its election was not waited for.
+	joined := r.Find(wait.Join).Time
+	hasJustJoined := t.Since.Sub(joined).Abs() < view.LongWait
+	grant, _ := journal.DecisionOf(r.Find(t.Epoch).Event.Data)
+	if grant == nil {
+		if hasJustJoined {
+			add(NoStandby, joined, wait.Join)
+		}
+		return delays
+	}
+
+	lease, noticed := time.Duration(r.Group.Policy.Lease.Duration), r.noticedAt(last)
+	if resumed := r.Find(wait.Pause.Resumed).Time; r.wasFreeAt(last, resumed) {
+		add(Paused, resumed, wait.Pause.Ordered)
+	}
+	// After its return journald waits out one lease, and candidates need a moment to find it.
+	// If it had noticed the vacancy long before, its absence was not the reason.
+	if back := r.Find(grant.Projector).Time; back.After(since) && (noticed.IsZero() || noticed.After(back) || !hasJustJoined) {
+		add(Unavailable, back, grant.Projector)
+		since = back.Add(lease)
+	}
+	since = later(since, noticed)
+	isFirstTry := r.Component.LastEndedTerm().Epoch == last.Epoch
+	if hasJustJoined {
+		add(NoStandby, joined, wait.Join)
+	} else if !noticed.IsZero() && isFirstTry {
+		add(NoStandby, t.Since, 0) // journald elects as soon as one is eligible
+	}
+	since = later(gap.Since, t.Since)
+	add(SlowStart, gap.Until, t.ConfirmedBy)
+	return delays
+}
+
+// noticedAt returns the time at which the journal learned of a stop before the term ended, or zero.
+func (r *Reader) noticedAt(last *Outline) time.Time {
+	if last.Note.Lapse != nil {
+		return last.Note.Lapse.RecordedAt
+	}
+	return r.Find(last.Note.Stop).Time
+}
+
+// wasFreeAt reports whether the last leader could have been replaced at a time.
+func (r *Reader) wasFreeAt(last *Outline, at time.Time) bool {
+	return last.Term(r.Find).Ending.IsReleased || at.Sub(last.period.Until) > time.Duration(r.Group.Policy.Lease.Duration)
+}

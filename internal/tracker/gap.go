@@ -1,0 +1,179 @@
+package tracker
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Story tells how a gap began and ended.
+type Story struct {
+	Cause   string // such as "web-1 stopped renewing"
+	Next    string // the next leader; empty if none is needed any more
+	Vacancy view.Vacancy
+
+	// IsHandover is set if journald's own revoke has begun it, which the next record may follow up.
+	IsHandover bool
+	// HasLostLeader is set unless it began with the need for one.
+	HasLostLeader bool
+
+	// The time and the source of the record that has ended it.
+	RecordedAt time.Time
+	Source     string
+}
+
+type openGap struct {
+	Story
+	since       time.Time
+	openedBy    uint64
+	isFirstWait bool
+	isByAlert   bool // since is that of [LeaseExpiredSince]
+}
+
+// updateGap ends, begins or moves the present downtime.
+func (t *Track) updateGap(s *Step, c *view.Component, change *Change) {
+	since, isByAlert := t.downSince(s, c)
+	switch {
+	case since.IsZero():
+		if t.gap != nil {
+			t.endGap(s, c, change)
+		}
+		return
+	case t.gap == nil:
+		t.gap = newGap(s, c, since)
+		t.gap.HasLostLeader = c.Term != nil || change.Ended != nil
+	case since.Before(t.gap.since):
+		t.addCorrection(s, erased, view.Period{Since: since, Until: t.gap.since}, nil)
+	}
+
+	isNews := t.gap.since.IsZero() || since.Before(t.gap.since)
+	t.gap.since, t.gap.isByAlert, t.gap.Vacancy = since, isByAlert, cmp.Or(c.Vacancy(), t.gap.Vacancy)
+	if isNews && t.Explains {
+		t.gap.Cause = t.gapCause(s, c, change.Ended)
+	}
+}
+
+func newGap(s *Step, c *view.Component, since time.Time) *openGap {
+	d, isRevoke := s.Record.Event.Data.(*journal.Revoke)
+	hasNeverLed := c.Epoch == 0 || (s.Group.Policy.Election == policy.Managed && c.Intent == nil)
+	return &openGap{
+		Story:    Story{IsHandover: isRevoke && d.Decision != nil && !since.Before(s.Now)},
+		openedBy: s.Record.Sequence, isFirstWait: hasNeverLed && !c.FromObserver(),
+	}
+}
+
+// downSince returns the time at which a component lost its leader, or zero. Under older
+// rules only an alert shows that a lease has expired, and only while its term is open.
+func (t *Track) downSince(s *Step, c *view.Component) (since time.Time, isByAlert bool) {
+	if c.IsForgotten() {
+		return time.Time{}, false
+	}
+	if feature.Downtime.In(s.Rules) {
+		return s.Group.DownSince(c), false
+	}
+	expired := LeaseExpiredSince(s.Group, c)
+	if since = cmp.Or(expired, c.LeaderlessSince); !since.IsZero() && t.gap != nil && t.gap.isByAlert {
+		return t.gap.since, true
+	}
+	return since, !expired.IsZero()
+}
+
+func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
+	gap, until := t.gap, s.Now
+	t.gap = nil
+	switch {
+	case feature.Downtime.In(s.Rules):
+		until = c.LeaderlessUntil(s.Now)
+	case c.Term == nil:
+		until = s.ChangedAt(c)
+	case c.Term.Epoch == s.Record.Sequence:
+		until = c.Term.Since
+	}
+	if c.Term != nil && !c.HasEnded() {
+		gap.Next = c.Term.Candidate
+	}
+
+	// The projector stores a revoke and the next grant in one batch, with no time between them.
+	d, isGrant := s.Record.Event.Data.(*journal.Grant)
+	isSameBatch := isGrant && d.Decision != nil && gap.IsHandover && gap.openedBy == s.Record.Sequence-1
+	if gap.isFirstWait {
+		change.FirstWait = max(until.Sub(gap.since), 0)
+	} else if !isSameBatch && !until.Before(gap.since) {
+		change.Gap = t.addPeriod(s, Gap, view.Period{Since: gap.since, Until: until}, &gap.Story)
+	}
+}
+
+// updateWork ends or begins the time in which leaders work.
+func (t *Track) updateWork(s *Step, c *view.Component) {
+	switch isLed := c.Term != nil && c.Term.Stopped == 0 && t.gap == nil && !c.HasEnded() && !c.IsForgotten(); {
+	case isLed && t.ledSince == 0:
+		t.ledSince = Nanos(c.LeaderlessUntil(s.Now))
+	case !isLed && t.ledSince != 0:
+		t.addPeriod(s, Led, view.Period{Since: Time(t.ledSince), Until: t.workedUntil(s, c)}, nil)
+		t.ledSince = 0
+	}
+}
+
+func (t *Track) workedUntil(s *Step, c *view.Component) time.Time {
+	if t.gap != nil {
+		return t.gap.since
+	}
+	for newest := range c.AllTerms {
+		return cmp.Or(newest.Period().Until, s.ChangedAt(c))
+	}
+	return s.ChangedAt(c)
+}
+
+// gapCause describes why the open gap began. ended is the term that the step has closed, or nil.
+func (t *Track) gapCause(s *Step, c *view.Component, ended *Term) string {
+	switch {
+	case s.LateGap != nil:
+		return s.LateGap.Candidate + stoppedRenewing
+	case ended != nil && (ended.Ending.IsBounded || ended.Ending.Cause().Name == "failed"):
+		return ended.Candidate + ended.Ending.verb()
+	case ended != nil:
+		return "the term of " + ended.Candidate + " ended"
+	case c.Term != nil:
+		return c.Term.Candidate + t.whyIdle(s.Group, c)
+	case c.FromObserver():
+		return "the lock was free at the first look"
+	case c.Epoch > 0:
+		return "there had been no candidate"
+	}
+	return "nobody led before"
+}
+
+const stoppedRenewing, steppedDown = " stopped renewing", " stepped down"
+
+// whyIdle tells why the holder of the open term does not work.
+func (t *Track) whyIdle(g *view.Group, c *view.Component) string {
+	switch e := t.OpenTerm(g, c).Ending; {
+	case t.gap.isByAlert:
+		return stoppedRenewing
+	case e.IsOver && !c.Term.Released && e.verb() == steppedDown:
+		return " left"
+	case e.IsOver:
+		return e.verb()
+	case c.Term.Ready == "false" && c.FromObserver():
+		return " held the lock, but " + c.Term.ReadyReason
+	}
+	return " had not confirmed yet"
+}
+
+// verb returns the words after the holder's name that tell how a gap began.
+func (e Ending) verb() string {
+	switch cause := e.Cause(); {
+	case cause.Name == "failed":
+		return " " + cause.Says
+	case e.IsBounded, cause.Name == words.Expired:
+		return stoppedRenewing
+	case cause.Name == "lost":
+		return " lost its lease"
+	}
+	return steppedDown
+}

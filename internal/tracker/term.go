@@ -1,0 +1,152 @@
+package tracker
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Term is one candidate's time as the leader.
+type Term struct {
+	Epoch              uint64 // sequence of its grant
+	Candidate, Session string
+	// IsLate is set if it was reported after its successor. Its Epoch was never a fencing token.
+	IsLate bool
+
+	Since, ConfirmedAt time.Time
+	// Until is the last time at which the holder is known to have worked, or zero while it works.
+	Until time.Time
+	// The sequences of its first confirmation, of its newest address and of its end, or 0.
+	ConfirmedBy, AddressBy, EndedBy uint64
+
+	Ending Ending
+}
+
+// Ending has the facts about the end of a term.
+type Ending struct {
+	words.Ending
+	// IsOver is set once the holder has stopped for good. Without a successor its term is still open.
+	IsOver       bool
+	IsBounded    bool // only its last renewal is known
+	IsUnmeasured bool // it has stopped at an unknown time
+	HasNotWorked bool // journald had elected it, and it never confirmed
+}
+
+// IsChange reports whether the end counts as a change of the leader. That of a whole
+// election does not, nor that of a grant to a candidate that had no lease.
+func (e Ending) IsChange() bool {
+	return e.IsOver && e.End != journal.EndDeleted && (!e.HasNotWorked || e.Release != "lost")
+}
+
+// WithLapse adds that the holder had lost its lease or lock before its term ended.
+func (e Ending) WithLapse(v *view.Vacancy) Ending {
+	e.IsOver, e.End, e.IsUnmeasured = true, v.End, v.End == journal.EndUnmeasured
+	if e.IsBounded = !v.StoppedBy.IsZero(); e.IsBounded && (words.Ending{Release: e.Release}).Cause().Kind != words.Failover {
+		e.Release = words.Expired
+	}
+	return e
+}
+
+// evidence is what tells of the end of a term. Any part may be missing.
+type evidence struct {
+	yield            words.Ending
+	stop, end, cause journal.Data
+	lapse            *view.Vacancy
+
+	hasStopped, hasEnded bool // also if the record is not at hand
+	isIdle               bool // a managed term without a confirmation
+	isSucceededByHolder  bool
+}
+
+func (v *evidence) ending() Ending {
+	e := Ending{Ending: v.yield, IsOver: v.hasStopped || v.hasEnded, HasNotWorked: v.isIdle}
+	e.IsReleased = v.hasStopped
+	e.Add(v.stop)
+	e.Add(v.end)
+	e.Add(v.cause)
+	switch d := journal.RevokeOf(v.end); {
+	case d != nil: // the first release of journald did not record the last renewal
+		e.IsBounded = d.Lease != nil
+		e.IsUnmeasured = d.End == journal.EndUnmeasured || (d.Reason == words.Expired && d.Decision != nil && d.Lease == nil)
+	case v.hasEnded:
+		e.Reason, e.IsUnmeasured = words.Superseded, !e.IsReleased && !v.isSucceededByHolder
+	case v.hasStopped:
+		e.Reason = words.Released
+	}
+	if v.lapse != nil {
+		e = e.WithLapse(v.lapse)
+	}
+	return e
+}
+
+// YieldCause returns why the holder of a term was told to step down, see [words.Ending].
+func YieldCause(t *view.Term) string {
+	switch y := t.Yield; {
+	case y == nil:
+		return ""
+	case y.Balances:
+		return words.Balance
+	case y.Ordered:
+		return words.Transfer
+	case t.Notes != nil && t.Notes.Exclusion != 0:
+		return words.Excluded
+	}
+	return words.Unhealthy
+}
+
+func termOf(s *view.Session) Term {
+	return Term{
+		Epoch: s.Epoch, Candidate: s.Candidate, Session: s.ID, Since: s.Period().Since, Until: s.Period().Until,
+		ConfirmedBy: s.Confirmed, AddressBy: s.Intent, EndedBy: s.Ended,
+	}
+}
+
+// lateTermOf returns a term that was reported after its successor.
+func lateTermOf(s *view.LateSession) Term {
+	var end journal.Data
+	if s.IsReleased {
+		end = &journal.Release{Reason: s.Reason}
+	} else if s.Ended != 0 {
+		end = &journal.Revoke{Reason: s.Reason}
+	}
+	t := termOf(&s.Session)
+	t.IsLate, t.EndedBy, t.Ending = true, cmp.Or(s.Ended, s.Epoch), (&evidence{end: end, hasEnded: true}).ending()
+	if s.Confirmed != 0 {
+		t.ConfirmedAt = t.Since
+	}
+	return t
+}
+
+// endByRecord dates the end of a term under the rules before Downtime, whose view does not.
+func endByRecord(since time.Time, end *journal.Record) time.Time {
+	if d := journal.RevokeOf(end.Event.Data); d != nil && d.Lease != nil {
+		return later(since, d.Lease.Renewed.UTC())
+	}
+	return later(since, view.OccurredAt(end))
+}
+
+// statedIfLate returns the time in a grant that has begun its term before its record, or else zero.
+func statedIfLate(since time.Time, grant *journal.Record) time.Time {
+	if since.Before(view.OccurredAt(grant)) {
+		return grant.Event.Time
+	}
+	return time.Time{}
+}
+
+// confirmedAt dates a confirmation. After a late grant it keeps its distance to that.
+func confirmedAt(since, grantStated time.Time, confirm *journal.Record) time.Time {
+	if grantStated.IsZero() {
+		return later(since, view.OccurredAt(confirm))
+	}
+	return since.Add(max(confirm.Event.Time.Sub(grantStated), 0))
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

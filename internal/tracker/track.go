@@ -1,0 +1,249 @@
+package tracker
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// LateRecords is how long after the next record the journal usually tells of a
+// moment, such as that a leader had crashed or that journald was unavailable.
+const LateRecords = time.Minute
+
+// Step is a record that a view has just applied.
+type Step struct {
+	Record *journal.Record
+	view.Result
+	Now   time.Time // the view's time
+	Rules int
+}
+
+// StepOf returns the step of a view's newest record.
+func StepOf(v *view.View, r *journal.Record, result view.Result) Step {
+	return Step{Record: r, Result: result, Now: v.Time(), Rules: v.Rules()}
+}
+
+// Components returns those whose tracks need the step.
+func (s *Step) Components() []*view.Component {
+	if _, ok := s.Record.Event.Data.(*journal.Policy); ok && s.Group != nil {
+		return slices.SortedFunc(maps.Values(s.Group.Components), func(a, b *view.Component) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return s.Concerned
+}
+
+// ChangedAt returns the time of the change that the record reports for a component.
+func (s *Step) ChangedAt(c *view.Component) time.Time {
+	switch {
+	case feature.Downtime.In(s.Rules):
+		return s.OccurredAt
+	case c.FromObserver():
+		return view.OccurredAt(s.Record)
+	}
+	return s.Now
+}
+
+// Track is the account of one component. That of a group has only the times in which its
+// elections were not observed. The zero value is the track of something new.
+type Track struct {
+	// Periods has those that have ended and their corrections, in the order of their records.
+	// Like Unknown it only grows, until the owner drops the oldest or calls [Track.Settle].
+	Periods []Period
+	Unknown []Unknown
+	// Interruptions has the unknown times that have not ended.
+	Interruptions []view.Interruption
+	// Explains gives each gap its [Period.Story].
+	Explains bool
+
+	isOnlyObserved bool
+	ledSince       int64
+	gap            *openGap
+	open           openTerm
+}
+
+// openTerm is what the records have said of the open term beyond the view.
+type openTerm struct {
+	*view.Term               // the view changes it in place, and leaves it alone after its end
+	grantStated, confirmedAt int64
+	stopBy                   uint64
+	stop, cause              journal.Data
+	isStopUnmeasured         bool
+}
+
+// Change is what a record has done to a component.
+type Change struct {
+	Ended   *Term // the term that it has closed
+	Began   bool  // it has opened one
+	Renamed bool  // the open term goes on under another epoch
+
+	Gap       *Period       // the downtime that it has ended, or has shown in the past
+	FirstWait time.Duration // the wait for the very first leader, which is no downtime once that has come
+	Unknown   *Unknown      // the unknown time that it has ended
+
+	Corrections []Correction
+}
+
+// Correction is later news of a term that has ended.
+type Correction struct {
+	Epoch uint64
+	Late  *Term // set if the term itself is the news
+
+	until time.Time
+	lapse *view.Vacancy
+	cause journal.Data
+}
+
+// Apply returns the corrected end of the term.
+func (c *Correction) Apply(until time.Time, e Ending) (time.Time, Ending) {
+	if c.lapse != nil {
+		e = e.WithLapse(c.lapse)
+	}
+	e.Add(c.cause)
+	return cmp.Or(c.until, until), e
+}
+
+// Resume begins a track with the state in a view. For that of a group, c is nil.
+func (t *Track) Resume(v *view.View, g *view.Group, c *view.Component) {
+	if c == nil {
+		t.Interruptions = slices.Clone(g.Unobserved)
+		return
+	}
+	t.Update(new(StepOf(v, &journal.Record{}, view.Result{Group: g, OccurredAt: v.Time()})), c)
+	if t.gap != nil {
+		t.gap.Cause = "nobody led when the replay began"
+	}
+}
+
+// Update follows a step for one of its [Step.Components]. It compares states rather than
+// interpreting the record, so that the rules for terms exist only in the view.
+func (t *Track) Update(s *Step, c *view.Component) (change Change) {
+	t.isOnlyObserved = s.Group.IsOnlyObserved(c)
+	t.updateTerm(s, c, &change)
+	t.updateGap(s, c, &change)
+	t.updateWork(s, c)
+	change.Unknown = t.updateInterruption(s, c)
+	if c == s.Component {
+		t.correct(s, c, &change)
+	}
+	return change
+}
+
+func (t *Track) updateTerm(s *Step, c *view.Component, change *Change) {
+	r := s.Record
+	if was := t.open.Term; was != c.Term {
+		change.Renamed = was != nil && c.Term != nil && c.Term.Continues(was.Epoch)
+		if was != nil && !change.Renamed {
+			change.Ended = t.endedTerm(s, c)
+		}
+		change.Began, t.open = c.Term != nil && !change.Renamed, openTerm{Term: c.Term}
+		if c.Term != nil {
+			t.open.grantStated = Nanos(statedIfLate(c.Term.Since, r))
+		}
+	}
+	o := &t.open
+	if o.Term == nil {
+		return
+	}
+
+	if o.Confirmed && o.ConfirmedBy == r.Sequence {
+		o.confirmedAt = Nanos(confirmedAt(o.Since, Time(o.grantStated), r))
+	}
+	if stopBy := cmp.Or(o.ReleasedBy, s.Group.HolderLeft(o.Term)); stopBy != o.stopBy {
+		if o.stopBy, o.stop = stopBy, nil; stopBy == r.Sequence {
+			o.stop = r.Event.Data
+		}
+	}
+	o.isStopUnmeasured = o.Stopped != 0 && o.Began != 0 && c.Vacancy().End == journal.EndUnmeasured
+}
+
+// OpenTerm returns the open term of a component, which must have one.
+func (t *Track) OpenTerm(g *view.Group, c *view.Component) Term { return t.term(g, c, evidence{}) }
+
+func (t *Track) term(g *view.Group, c *view.Component, v evidence) Term {
+	o := &t.open
+	v.stop, v.cause, v.hasStopped = o.stop, o.cause, o.stopBy != 0
+	v.isIdle = g.Policy.Election == policy.Managed && !o.Confirmed
+	if o.Yield != nil {
+		v.yield = words.Ending{Yield: YieldCause(o.Term), YieldReason: o.Yield.Reason}
+	}
+	if o.HasLapsed() {
+		v.lapse = g.EndNote(c, o.Epoch).Lapse
+	}
+	term := Term{
+		Epoch: o.Epoch, Candidate: o.Candidate, Session: o.Session, Ending: v.ending(),
+		Since: o.Since, Until: o.StoppedAt(), ConfirmedAt: Time(o.confirmedAt), ConfirmedBy: o.ConfirmedBy,
+	}
+	term.Ending.IsUnmeasured = term.Ending.IsUnmeasured || o.isStopUnmeasured
+	return term
+}
+
+func (t *Track) endedTerm(s *Step, c *view.Component) *Term {
+	if !feature.Accounts.In(s.Rules) && !t.open.Released {
+		t.open.stopBy, t.open.stop = 0, nil // these rules keep no leave, so a Reader would not find it
+	}
+	isSucceededByHolder := c.Term != nil && c.Term.Candidate == t.open.Candidate
+	term := t.term(s.Group, c, evidence{end: s.Record.Event.Data, hasEnded: true, isSucceededByHolder: isSucceededByHolder})
+	if term.EndedBy = s.Record.Sequence; term.Until.IsZero() {
+		term.Until = endByRecord(term.Since, s.Record)
+	}
+	return &term
+}
+
+// correct takes what the record has shown about the past.
+func (t *Track) correct(s *Step, c *view.Component, change *Change) {
+	if gap := s.LateGap; gap != nil {
+		change.Corrections = append(change.Corrections, Correction{Epoch: gap.Epoch, until: gap.Since, lapse: new(gap.Vacancy)})
+		if t.gap == nil || t.gap.since.After(gap.Since) { // otherwise the open gap has grown
+			story := &Story{Cause: gap.Candidate + Ending{}.WithLapse(&gap.Vacancy).verb(), Next: "the next holder", Vacancy: gap.Vacancy}
+			change.Gap = t.addCorrection(s, Gap, gap.Period, story)
+		}
+	}
+	if s.LateTerm != nil {
+		t.addLateTerm(s, s.LateTerm, change)
+	}
+	if d, ok := s.Record.Event.Data.(*journal.Watch); ok && d.Cause != nil && c.CauseRecord(d.Cause.Epoch) == s.Record.Sequence {
+		change.Corrections = append(change.Corrections, Correction{Epoch: d.Cause.Epoch, cause: d})
+		if c.Term != nil && c.Term.Epoch == d.Cause.Epoch {
+			t.open.cause = d
+		}
+	}
+}
+
+func (t *Track) addLateTerm(s *Step, late *view.LateTerm, change *Change) {
+	term := lateTermOf(&late.LateSession)
+	if late.Shortens != 0 {
+		change.Corrections = append(change.Corrections, Correction{Epoch: late.Shortens, until: term.Since})
+	}
+	change.Corrections = append(change.Corrections, Correction{Epoch: term.Epoch, Late: &term})
+
+	t.addCorrection(s, Led, late.Period(), &Story{Next: term.Candidate})
+	if rest := (view.Period{Since: term.Until, Until: late.NextSince}); rest.Until.After(rest.Since) {
+		t.addCorrection(s, Gap, rest, &Story{Cause: term.Candidate + term.Ending.verb(), Next: late.NextCandidate})
+	}
+}
+
+// Prepend adds the track of the records before those of t. older must not be used afterwards.
+func (t *Track) Prepend(older *Track) {
+	// Work that went on at the boundary may have begun with an earlier term.
+	if older.ledSince != 0 {
+		if i := slices.IndexFunc(t.Periods, func(p Period) bool { return !p.isCorrection }); i >= 0 {
+			t.Periods[i].Since = older.ledSince
+		} else if t.ledSince != 0 {
+			t.ledSince = older.ledSince
+		}
+	}
+	t.Periods, t.Unknown = append(older.Periods, t.Periods...), append(older.Unknown, t.Unknown...)
+
+	if o, was := &t.open, &older.open; o.Term != nil && was.Term != nil && o.Epoch == was.Epoch {
+		o.confirmedAt, o.cause = cmp.Or(o.confirmedAt, was.confirmedAt), cmp.Or(o.cause, was.cause)
+		if o.stopBy == was.stopBy {
+			o.stop = was.stop
+		}
+	}
+}

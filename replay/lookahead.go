@@ -1,0 +1,64 @@
+package replay
+
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// lookahead is the state of reading past the end of the range, for what has happened in it but was
+// recorded after it. For example, journald records its own downtime only when it starts again.
+type lookahead struct {
+	isNeeded    bool      // the journal has observed elections
+	deadline    time.Time // end of the search
+	lastInRange uint64
+}
+
+func (l *lookahead) hasBegun() bool { return !l.deadline.IsZero() }
+
+// lookPastRange passes a record after the range to the tracks alone. It returns ErrRangeEnded once
+// the search is over, or if there is no need for one.
+func (t *Timeline) lookPastRange(r *journal.Record, at time.Time) error {
+	if t.options.To.Time.IsZero() || t.view.Sequence() == 0 || (!t.lookahead.isNeeded && !t.options.Hindsight) {
+		return ErrRangeEnded
+	}
+	if !t.lookahead.hasBegun() {
+		t.keepLastTerms()
+		t.lookahead.deadline = at.Add(tracker.LateRecords)
+	}
+	if at.After(t.lookahead.deadline) {
+		return ErrRangeEnded
+	}
+	if t.isUnselectedGroup(r) {
+		return nil
+	}
+
+	step := tracker.Step{Record: r, Result: view.Result{Verdict: view.Applied}}
+	if t.options.Hindsight {
+		step = tracker.StepOf(t.view, r, t.view.Apply(r))
+		for _, c := range step.Components() {
+			t.componentStateOf(r.Event.Group, c.Name).track.Update(&step, c)
+		}
+	}
+	if r.Err == nil && step.Interruption() != nil {
+		t.componentStateOf(r.Event.Group, "").track.UpdateGroup(&step)
+	}
+	return nil
+}
+
+// keepLastTerms notes the terms that are open at the end of the range.
+func (t *Timeline) keepLastTerms() {
+	t.lookahead.lastInRange = t.view.Sequence()
+	for key, state := range t.components {
+		if c := t.view.Component(key.group, key.component); c != nil && c.Term != nil {
+			state.lastTerm = new(*c.Term)
+		}
+	}
+}
+
+func isObservedGrant(r *journal.Record) bool {
+	_, ok := r.Event.Data.(*journal.Grant)
+	return ok && r.Event.Role() == journal.RoleObserver
+}

@@ -1,0 +1,178 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// This file keeps what answers about past terms need beyond their times, so that they
+// are the same after a start from a snapshot.
+
+// EndNote has the facts about the end of a term to which its last record does not lead.
+type EndNote struct {
+	Epoch uint64 `json:"epoch"`
+	Told  uint64 `json:"told,omitzero"` // sequence of its yield
+	Stop  uint64 `json:"stop,omitzero"` // that of its release, or of its holder's leave
+	// Lapse is set if another record than its last has shown the loss of its lease or lock.
+	Lapse *Vacancy `json:"lapse,omitzero"`
+}
+
+// Wait describes the downtime before a leader's work, if that was long or unusual.
+type Wait struct {
+	// Since is set unless it began with the stop of the leader before.
+	Since timestamp `json:"since,omitzero"`
+	Pause PastPause `json:"pause,omitzero"` // the group's last one by then
+	Join  uint64    `json:"join,omitzero"`  // sequence of the leader's last join by then
+}
+
+// Start returns Since, or the zero time.
+func (w *Wait) Start() time.Time { return w.Since.timeOrZero() }
+
+// PastPause names the records of a pause that has ended.
+type PastPause struct {
+	Ordered uint64 `json:"ordered"`
+	Resumed uint64 `json:"resumed"`
+}
+
+// LongWait is the length from which a part of a downtime deserves an explanation.
+const LongWait = 2 * time.Second
+
+// EndNote returns the note of a term, which may be the open one.
+func (g *Group) EndNote(c *Component, epoch uint64) EndNote {
+	n := EndNote{Epoch: epoch}
+	if t := c.Term; t != nil && t.Epoch == epoch {
+		n.Stop = cmp.Or(t.ReleasedBy, g.HolderLeft(t))
+		if t.Yield != nil {
+			n.Told = t.Yield.Sequence
+		}
+		if t.HasLapsed() {
+			n.Lapse = new(c.Vacancy())
+			n.Lapse.StoppedBy = cmp.Or(n.Lapse.StoppedBy, t.StoppedAt())
+		}
+		return n
+	}
+	if kept := c.keptEndNote(epoch); kept != nil {
+		return *kept
+	}
+	if last := c.LastEndedTerm(); last != nil && last.Epoch == epoch && c.Handover != nil {
+		n.Told, n.Stop = c.Handover.Told, c.Handover.Released
+	}
+	return n
+}
+
+func (c *Component) keptEndNote(epoch uint64) *EndNote {
+	if h := c.Handover; h != nil {
+		for i := len(h.Ends) - 1; i >= 0; i-- {
+			if h.Ends[i].Epoch == epoch {
+				return &h.Ends[i]
+			}
+		}
+	}
+	return nil
+}
+
+func (c *Component) addEndNote(n EndNote) {
+	h := c.mutableHandover()
+	h.Ends = keepNewest(append(h.Ends, n), maxSessions)
+}
+
+// noteEnd keeps the note of the open term, which ends now. A managed election's revoke
+// cites the yield and the release itself.
+func (f *recordApplier) noteEnd() {
+	g, c := f.group, f.component
+	if !g.has(feature.Accounts) {
+		return
+	}
+	n := g.EndNote(c, c.Term.Epoch)
+	isCited := g.Policy.Election == policy.Managed && f.record.Event.Role() == journal.RoleProjector && n.Stop == c.Term.ReleasedBy
+	if n.Lapse != nil || (n.Told+n.Stop != 0 && !isCited) {
+		c.addEndNote(n)
+	}
+}
+
+// noteLateGap adds a gap to the note of the ended term before it.
+func (f *recordApplier) noteLateGap(gap *LateGap) {
+	c := f.component
+	if !f.group.has(feature.Accounts) {
+		return
+	}
+	if c.keptEndNote(gap.Epoch) == nil {
+		c.addEndNote(f.group.EndNote(c, gap.Epoch))
+	}
+	c.keptEndNote(gap.Epoch).Lapse = new(gap.Vacancy)
+}
+
+// noteWait is called before the holder of the open term begins to work at a time.
+func (f *recordApplier) noteWait(c *Component, at time.Time) {
+	g, t := f.group, c.Term
+	if !g.has(feature.Accounts) {
+		return
+	}
+	last := g.LastLeader(c)
+	if last == nil && t.Began == 0 && (!c.FromObserver() || c.LeaderlessSince.IsZero()) {
+		return // the time before the first leader is no downtime
+	}
+
+	since := cmp.Or(g.downSince(c), at)
+	w := Wait{Pause: g.LastPause}
+	if last == nil || timestampOf(since) != last.Until || t.Began != 0 {
+		w.Since = timestampOf(since)
+	}
+	if k := g.Candidates[t.Candidate]; k != nil {
+		w.Join = k.JoinedAnew
+	}
+	if w.Since != 0 || (w.Join != 0 && at.Sub(since) >= LongWait) {
+		t.mutableNotes().Wait = new(w)
+	}
+}
+
+// LastLeader returns the newest ended term in which somebody has worked, or nil. In a
+// managed group work begins with the confirmation.
+func (g *Group) LastLeader(c *Component) *Session {
+	for s := range c.EndedTerms {
+		if s.Confirmed != 0 || g.Policy.Election != policy.Managed {
+			return s
+		}
+	}
+	return nil
+}
+
+// DownSince returns the start of a component's present downtime, or zero. Beyond
+// Component.LeaderlessSince it covers a lost leader that has left neither an address nor a candidate.
+func (g *Group) DownSince(c *Component) time.Time {
+	if c.Term != nil && g.isWorking(c.Term) {
+		return c.LeaderlessSince
+	}
+	return g.downSince(c)
+}
+
+func (g *Group) downSince(c *Component) time.Time {
+	if c.Leader() != nil || !g.has(feature.Accounts) || !g.isMissedWithoutAddress(c) {
+		return c.LeaderlessSince
+	}
+	if t := c.Term; t != nil && t.Began != 0 {
+		return t.StoppedAt()
+	}
+	if last := g.LastLeader(c); last != nil && last.Until != 0 {
+		return last.Until.time()
+	}
+	return c.LeaderlessSince
+}
+
+// isMissedWithoutAddress reports whether nobody has taken the component down on purpose: its address
+// never arrived in time, or the policy has removed it after a failure.
+func (g *Group) isMissedWithoutAddress(c *Component) bool {
+	if c.HasEnded() || c.FromObserver() || policy.IsTemporary(c.Name) || g.hasObservedLeader(c) {
+		return false
+	}
+	if c.Intent == nil {
+		return true
+	}
+	isOrderly := c.Vacancy().End == journal.EndReleased || c.Vacancy().End == journal.EndFinished
+	return !isOrderly && slices.ContainsFunc(c.Sessions, func(s Session) bool { return s.Ended == c.Intent.Sequence })
+}

@@ -1,0 +1,80 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// isLapse reports whether a note is journald's own word on the lease of a managed term.
+func (f *recordApplier) isLapse(d *journal.Watch) bool {
+	return f.group.has(feature.Accounts) && d.Vacant != "" && d.Sequence != 0 && f.record.Event.Role() == journal.RoleProjector
+}
+
+// applyLapse ends the work of the term with the epoch d.Sequence at its last renewal (rule Lapse).
+// It returns a gap if a later stop was recorded before.
+func (f *recordApplier) applyLapse(d *journal.Watch) *LateGap {
+	c := f.component
+	gap := &LateGap{Epoch: d.Sequence, Vacancy: Vacancy{End: d.Vacant, RecordedAt: f.view.time, StoppedBy: d.Until.UTC()}}
+	t := c.Term
+	if t == nil || t.Epoch != gap.Epoch {
+		i := slices.IndexFunc(c.Sessions, func(s Session) bool { return s.Epoch == gap.Epoch })
+		if i < 0 || !c.backdateStop(gap, &c.Sessions[i].Until, maxTime(d.Since, c.Sessions[i].Period().Since)) {
+			return nil
+		}
+		gap.Candidate = c.Sessions[i].Candidate
+		f.noteLateGap(gap)
+		return gap
+	}
+
+	switch {
+	case t.Began == 0:
+	case t.Stopped == 0:
+		f.stopWork(c, d.Since)
+		t.mutableNotes().Lapsed, c.mutableHandover().Vacancy = true, &gap.Vacancy
+	case c.backdateStop(gap, &t.Stopped, maxTime(d.Since, t.Began.time())):
+		t.mutableNotes().Lapsed, gap.Candidate = true, t.Candidate
+		return gap
+	}
+	return nil
+}
+
+// backdateStop moves a stop to an earlier time, and with it the downtime that it has begun. It
+// reports whether it has, and then sets the period of the gap.
+func (c *Component) backdateStop(gap *LateGap, stop *timestamp, to time.Time) bool {
+	if !stop.timeOrZero().After(to) {
+		return false
+	}
+	gap.Period, *stop = Period{Since: to.UTC(), Until: stop.time()}, timestampOf(to)
+	if c.LeaderlessSince.Equal(gap.Until) {
+		c.LeaderlessSince, c.mutableHandover().Vacancy = gap.Since, new(gap.Vacancy)
+	}
+	return true
+}
+
+// LapseWithoutFailover returns the note of rule Lapse, without a target, if the lease of a component's working
+// leader has ended and nobody can take over. Otherwise it returns nil.
+func (g *Group) LapseWithoutFailover(c *Component, now time.Time, live Liveness) *journal.Watch {
+	d, t := decider{group: g, component: c, now: now, liveness: live}, c.Term
+	if t == nil || t.Began == 0 || t.Stopped != 0 || !d.isLeaseEnded() || (!g.Paused && d.successor() != nil) {
+		return nil
+	}
+	renewed := live.Ended[t.holderKey(g)].Renewed
+	proven, end := d.dateLapse(renewed)
+	return &journal.Watch{
+		Sequence: t.Epoch, Vacant: cmp.Or(end, journal.EndLapsed),
+		Since: cmp.Or(proven, renewed), Until: renewed.Add(time.Duration(g.Policy.Lease.Duration)),
+	}
+}
+
+// HasStandby reports whether a candidate may be elected, other than a holder whose lease has expired.
+func (g *Group) HasStandby(c *Component, live Liveness) bool {
+	d := decider{group: g, component: c, liveness: live}
+	return slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
+		hasLapsed := c.Term != nil && c.Term.HasLapsed() && !c.Term.Released && c.Term.holderKey(g) == k.holderKey(g)
+		return !hasLapsed && !k.Excluded && k.Silent == nil && !k.hasLostLease() && d.isAlive(k)
+	})
+}

@@ -1,0 +1,208 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A grant that arrives after its successor's opens no term, since epochs must rise. But its holder
+// has led, so the history gets it between its neighbours, by the times that it states (rule LateTerm).
+
+const (
+	maxLateReports    = 16 // sessions whose reports wait for the rest
+	maxTermsAfterLate = 24 // a late term is placed among this many of the newest
+)
+
+// LateSession is what the reports of such a term have said. Its Epoch is only the sequence of its grant.
+type LateSession struct {
+	Session
+	Reason     string `json:"reason,omitzero"`   // of its end
+	IsReleased bool   `json:"released,omitzero"` // that is a release, and no revoke
+}
+
+// LateTerm tells that a record has added a term to the past, or has completed one.
+type LateTerm struct {
+	LateSession
+	NextSince     time.Time // start of the term after it
+	NextCandidate string
+	// Shortens is the epoch of a term that was taken to last until NextSince, or 0.
+	Shortens uint64
+}
+
+// LateTerm returns a copy of the late term whose grant has this sequence, or nil.
+func (c *Component) LateTerm(epoch uint64) *LateSession {
+	for _, s := range c.handoverState().Late {
+		if s.Epoch == epoch {
+			return &s
+		}
+	}
+	return nil
+}
+
+// EndedTerms yields the ended terms that the view remembers, late ones included, the newest first.
+func (c *Component) EndedTerms(yield func(*Session) bool) {
+	var late []LateSession
+	if c.Handover != nil {
+		late = c.Handover.Late
+	}
+	for i := len(c.Sessions) - 1; i >= 0; i-- {
+		s := &c.Sessions[i]
+		if !s.hadTerm() {
+			continue
+		}
+		for ; len(late) > 0 && late[len(late)-1].Since > s.Since; late = late[:len(late)-1] {
+			if !yield(&late[len(late)-1].Session) {
+				return
+			}
+		}
+		if !yield(s) {
+			return
+		}
+	}
+}
+
+// AllTerms is like [Component.EndedTerms], but begins with the open term.
+func (c *Component) AllTerms(yield func(*Session) bool) {
+	if c.Term == nil || yield(new(c.Term.asEndedSession(c, 0))) {
+		c.EndedTerms(yield)
+	}
+}
+
+// newestSessionID returns that of the session that has ended or was refused last. c may be nil.
+func (c *Component) newestSessionID() string {
+	if c == nil || len(c.Sessions) == 0 {
+		return ""
+	}
+	return c.Sessions[len(c.Sessions)-1].ID
+}
+
+// noteLateReport handles a record that has come too late to count for the present. newestSession
+// is from before the record.
+func (f *recordApplier) noteLateReport(newestSession string) *LateTerm {
+	c, id := f.component, journal.SessionOf(f.record.Event.Data)
+	if c == nil || id == "" || !f.group.has(feature.Accounts) || c.hadTerm(id) || (c.Term != nil && c.Term.Session == id) {
+		return nil
+	}
+	hasID := func(s LateSession) bool { return s.ID == id }
+	h := c.handoverState()
+	if i := slices.IndexFunc(h.Late, hasID); i >= 0 {
+		return f.completeLateTerm(&h.Late[i])
+	}
+
+	s := LateSession{Session: Session{ID: id}}
+	if i := slices.IndexFunc(h.LateReports, hasID); i >= 0 {
+		s = h.LateReports[i]
+	} else if isFirst := id != newestSession && id == c.newestSessionID(); !isFirst || !f.mayBeOfLateTerm() {
+		return nil // a record that is delivered again must change nothing
+	}
+	if !f.addReport(&s) {
+		return nil
+	}
+	c.mutableHandover().LateReports = slices.DeleteFunc(h.LateReports, hasID)
+
+	// A session that has only lost by its time, and has not ended, may be the newest with a slow clock.
+	isInDoubt := s.Ended == 0 && slices.ContainsFunc(h.Overlaps, func(o Overlap) bool { return o.Session == id })
+	if s.Epoch != 0 && !isInDoubt {
+		if placed := c.placeLateTerm(s); placed != nil {
+			return placed
+		}
+	}
+	c.Handover.LateReports = keepNewest(append(c.Handover.LateReports, s), maxLateReports)
+	return nil
+}
+
+// mayBeOfLateTerm reports whether the record is a service's, from before the newest term. Where an
+// observer sees the lock, that knows better than the service's clock.
+func (f *recordApplier) mayBeOfLateTerm() bool {
+	c := f.component
+	if f.group.Policy.Election == policy.Managed || len(c.Terms) == 0 || f.statedTime() > c.Terms[len(c.Terms)-1] {
+		return false
+	}
+	role, h := f.record.Event.Role(), c.handoverState()
+	return !h.FromObserver && h.ObservedLock == nil && !h.LockHasNames && role != journal.RoleObserver && role != journal.RoleProjector
+}
+
+// addReport adds the record to a session if it is the first of its kind, and reports whether it has.
+func (f *recordApplier) addReport(s *LateSession) bool {
+	sequence, stated := f.record.Sequence, f.statedTime()
+	switch d := f.record.Event.Data.(type) {
+	case *journal.Grant:
+		if s.Epoch == 0 {
+			s.Epoch, s.Candidate, s.Since = sequence, d.Candidate, stated
+			return true
+		}
+	case *journal.Confirm:
+		if s.Confirmed == 0 {
+			s.Confirmed, s.Intent = sequence, sequence
+			return true
+		}
+	case *journal.Release:
+		if s.Ended == 0 {
+			s.Ended, s.Until, s.Reason, s.IsReleased = sequence, stated, truncate(d.Reason), true
+			return true
+		}
+	case *journal.Revoke:
+		if s.Ended == 0 {
+			s.Ended, s.Until, s.Reason = sequence, stated, truncate(d.Reason)
+			return true
+		}
+	}
+	return false
+}
+
+// termsAround returns the newest term that had begun at a time, and the one after it. Either may be nil.
+func (c *Component) termsAround(at timestamp) (previous, next *Session) {
+	n := 0
+	for s := range c.AllTerms {
+		if n++; s.Since == 0 || n > maxTermsAfterLate {
+			break
+		}
+		if s.Since <= at {
+			return s, next
+		}
+		next = s
+	}
+	return nil, nil
+}
+
+// placeLateTerm adds a session to the history, unless it contradicts the terms around it.
+func (c *Component) placeLateTerm(s LateSession) *LateTerm {
+	previous, next := c.termsAround(s.Since)
+	if next == nil || previous.Since == s.Since {
+		return nil
+	}
+	placed := &LateTerm{NextSince: next.Since.time(), NextCandidate: next.Candidate}
+	isSuperseded := previous.Until == next.Since && cmp.Or(previous.Ended, next.Epoch) == next.Epoch
+	switch {
+	case isSuperseded && previous.Candidate != s.Candidate:
+		placed.Shortens = previous.Epoch
+	case time.Duration(previous.Until-s.Since) > clockTolerance:
+		return nil
+	default:
+		s.Since = max(s.Since, previous.Until)
+	}
+	if s.Until = min(cmp.Or(s.Until, next.Since), next.Since); s.Until <= s.Since {
+		return nil
+	}
+
+	previous.Until, placed.LateSession = min(previous.Until, s.Since), s
+	h := c.Handover
+	i, _ := slices.BinarySearchFunc(h.Late, s, func(a, b LateSession) int { return cmp.Compare(a.Since, b.Since) })
+	h.Late = keepNewest(slices.Insert(h.Late, i, s), maxSessions)
+	return placed
+}
+
+// completeLateTerm adds the confirmation or the end to a term that is in the history.
+func (f *recordApplier) completeLateTerm(s *LateSession) *LateTerm {
+	_, next := f.component.termsAround(s.Since)
+	if next == nil || !f.addReport(s) {
+		return nil
+	}
+	s.Until = min(max(s.Until, s.Since), next.Since)
+	return &LateTerm{LateSession: *s, NextSince: next.Since.time(), NextCandidate: next.Candidate}
+}
