@@ -139,6 +139,7 @@ chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build)
 .PHONY: chaos-workers
 chaos-workers:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/worker ./test/chaos/cmd/worker
+	@CGO_ENABLED=0 go -C kube build -modfile=newest.mod -buildvcs=false -ldflags=-s -o '$(abspath bin/worker-kube)' ./internal/cmd/worker
 	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 
 .PHONY: releases

@@ -42,7 +42,7 @@ func compareWithTruth(t *testing.T, size int, life time.Duration) {
 		lockLife, leaderlessAfter = life, life+2*time.Second
 		longOutage = leaderlessAfter + alertWithin + 3*time.Second
 		w := newWorld(t, size)
-		w.play(w.everywhere(killLeader))
+		w.play(w.everywhere(crashLeader))
 		w.play(w.everywhere(freezeLeader, stopLeader))
 		w.play(w.everywhere(killAll, freezeAll))
 		w.play(w.everywhere(stopAll))
@@ -54,7 +54,8 @@ func compareWithTruth(t *testing.T, size int, life time.Duration) {
 			blackout{w.consul, syscall.SIGSTOP, longOutage + lockLife})
 
 		for end := w.began.Add(seconds(setting[int](t, "CHAOS_TRUTH"))); time.Now().Before(end); {
-			w.play(w.everywhere(killLeader, freezeLeader, stopLeader, killAll, freezeAll, stopAll, leaveAlone), w.randomBlackouts()...)
+			w.play(w.everywhere(killLeader, freezeLeader, stopLeader, crashLeader, killAll, freezeAll, stopAll, crashAll, leaveAlone),
+				w.randomBlackouts()...)
 		}
 		w.judge()
 	})
@@ -69,10 +70,12 @@ const (
 	killLeader   act = "kill-leader"
 	freezeLeader act = "freeze-leader"
 	stopLeader   act = "stop-leader"
+	crashLeader  act = "crash-leader" // the command under run exits with an error; others are killed
 	// In these acts the standby stops first, so that a long outage follows.
 	killAll   act = "kill-all"
 	freezeAll act = "freeze-all"
 	stopAll   act = "stop-all"
+	crashAll  act = "crash-all"
 )
 
 func (a act) signal() syscall.Signal {
@@ -95,12 +98,24 @@ func oneOf[T any](w *world, choices ...T) T { return choices[w.random.IntN(len(c
 func (w *world) everywhere(choices ...act) []act {
 	acts := make([]act, len(w.elections))
 	for i, e := range w.elections {
-		// Only the holder of a Lease can take up its lapsed lock again.
-		if acts[i] = oneOf(w, choices...); acts[i] == freezeAll && e.store != w.apiServer {
-			acts[i] = killAll
-		}
+		acts[i] = e.adapt(oneOf(w, choices...))
 	}
 	return acts
+}
+
+// adapt returns the nearest act that is possible in the election.
+func (e *election) adapt(a act) act {
+	if len(e.workers) == 1 {
+		a = act(strings.Replace(string(a), "-leader", "-all", 1))
+	}
+	if e.kinds[0] != "run" {
+		a = act(strings.Replace(string(a), "crash-", "kill-", 1))
+	}
+	// Only client-go's own holder of a Lease can take up its lapsed lock again.
+	if a == freezeAll && (e.store != e.w.apiServer || e.kinds[0] == "kube") {
+		return killAll
+	}
+	return a
 }
 
 // randomBlackouts takes away nothing, journald, the stores, or all of these.
@@ -136,13 +151,15 @@ func (w *world) play(acts []act, blackouts ...blackout) {
 		victims[i] = e.leader()
 		at := w.upTo(spread)
 		steps = append(steps, step{at, func() { e.hit(victims[i], acts[i]) }})
-		if acts[i].leavesNobody() {
+		if acts[i].leavesNobody() && len(e.workers) > 1 {
 			e.hit(e.other(victims[i]), stopLeader)
+		}
+		if acts[i].leavesNobody() {
 			steps = append(steps, step{at + longOutage, func() {}})
 		}
 	}
 	for i, e := range w.elections {
-		if acts[i].leavesNobody() {
+		if acts[i].leavesNobody() && len(e.workers) > 1 {
 			w.await("the standby of "+e.name+" has stopped", func() bool { return !e.other(victims[i]).process.runs() })
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -69,6 +70,7 @@ func (e entry) span() span { return span{e.Since, e.Since.Add(time.Duration(e.La
 type shownTerm struct {
 	Candidate    string
 	Since, Ended time.Time
+	Cause        words.Cause
 }
 
 // counts tell how much a run has compared.
@@ -79,21 +81,22 @@ type counts struct {
 	wrong                time.Duration // journald disagrees with the log
 	holdings, outages    int           // times with a worker; without one, that check had to name
 	gaps, alerts, checks int           // journald's gaps, NoLeader alerts, and runs of check
+	notified, crashes    int           // outages that had to reach the webhook; crashed commands
 }
 
 func (c counts) String() string {
 	return fmt.Sprintf("compared=%.0fs leaderless=%.0fs bounded=%.0fs unknown=%.0fs prolonged=%.0fs wrong=%.1fs "+
-		"holdings=%d gaps=%d outages=%d alerts=%d checks=%d",
+		"holdings=%d gaps=%d outages=%d alerts=%d checks=%d notified=%d crashes=%d",
 		c.compared.Seconds(), c.leaderless.Seconds(), c.bounded.Seconds(), c.unknown.Seconds(), c.prolonged.Seconds(),
 		c.wrong.Seconds(),
-		c.holdings, c.gaps, c.outages, c.alerts, c.checks)
+		c.holdings, c.gaps, c.outages, c.alerts, c.checks, c.notified, c.crashes)
 }
 
 // areEnough reports whether each comparison had material. The fixed scenes alone end five
 // holdings of each election and give it a long outage, and `check` runs about once a second.
 func (c counts) areEnough(elections int, whole span) bool {
 	return c.holdings >= 5*elections && c.gaps >= elections && c.outages >= elections && c.alerts >= elections/2 &&
-		c.checks >= int(whole.length()/(4*time.Second))
+		c.notified >= elections/2 && c.crashes >= 2 && c.checks >= int(whole.length()/(4*time.Second))
 }
 
 // trial compares journald's account of one election with the truth.
@@ -108,7 +111,7 @@ type trial struct {
 
 // judge ends the run. It keeps journald's answers and the truth in files.
 func (w *world) judge() {
-	whole := span{w.began, time.Now()}
+	whole := span{w.began.Round(0), time.Now().Round(0)}
 	w.pause(2 * tolerance) // the work goes on beyond the compared time
 	w.endWorkload()
 
@@ -148,7 +151,10 @@ func (w *world) judge() {
 		t.compareGaps()
 		t.compareTerms()
 		t.compareChecks()
+		t.compareCrashes()
+		t.compareNotifications()
 	}
+	w.writeFile("webhook.log", w.webhook.String())
 	w.writeFile("truth.log", truth.String())
 	w.compareAlerts(&total)
 	total.checks = len(w.checks)
@@ -233,6 +239,40 @@ func (e *election) outages() (outages []span) {
 		outages = append(outages, span{e.holdings[i-1].to, e.holdings[i].from})
 	}
 	return outages
+}
+
+// crashLoops returns the times in which failures followed each other so soon that they are one outage for
+// the alert. It ends when a leader has lasted. Of a holding journald may know only the part up to a renewal.
+func (e *election) crashLoops() (loops []span) {
+	settle, outages := min(10*time.Second, leaderlessAfter), e.outages()
+	for i, first := range outages {
+		for j := i + 1; j < len(outages); j++ {
+			unseen := lockLife/3 + tolerance
+			if e.couldNotKnow(moment(outages[j].from)) {
+				unseen += lastSeenWithin
+			}
+			if e.holdings[j].length() > settle+unseen || e.isOrderly(outages[j]) {
+				break
+			}
+			loops = append(loops, span{first.from, outages[j].to.Add(settle)})
+		}
+	}
+	return loops
+}
+
+// compareCrashes demands that the history has each crash of a command as a failover, with its exit code.
+func (t *trial) compareCrashes() {
+	for _, at := range t.crashes {
+		if t.couldNotKnow(moment(at)) {
+			continue
+		}
+		t.total.crashes++
+		if !slices.ContainsFunc(t.terms, func(s shownTerm) bool {
+			return t.w.around(at).has(s.Ended) && s.Cause.Kind == words.Failover && strings.Contains(s.Cause.Says, "code 42")
+		}) {
+			t.w.failf("%s: the history lacks the crash at %s", t.election, clock(at))
+		}
+	}
 }
 
 // isFarewell reports whether the last worker was told to stop before or in the outage.
@@ -383,22 +423,15 @@ func (t *trial) compareReport(report *api.Report, before counts) {
 	require.GreaterOrEqual(t.w.t, i, 0, "the report lacks %s", t.election)
 	got := report.Components[i]
 
-	// A journald that was killed doubts its last seconds afterwards. A replay has listed their gaps by then.
-	var downtime, longest, doubted, hidden time.Duration
+	var downtime, longest, hidden time.Duration
 	for _, gap := range t.gaps {
 		length := gap.span().overlap(t.whole)
 		downtime, longest = downtime+length, max(longest, length)
 		for _, n := range t.unobserved {
 			hidden += gap.span().overlap(n.span()) // a service reports gaps while its observer is away
-			if n.Time.After(gap.Time) {
-				doubted += gap.span().overlap(n.span())
-			}
 		}
 	}
-	differs := func(seconds float64, want time.Duration) bool {
-		return seconds > want.Seconds()+0.001 || seconds < (want-doubted).Seconds()-0.001
-	}
-	if differs(got.Downtime, downtime) || differs(got.LongestOutage, longest) {
+	if got.Downtime != downtime.Seconds() || got.LongestOutage != longest.Seconds() {
 		t.w.failf("%s: the report has a downtime of %.3fs, at most %.3fs, and the gaps %s and %s", t.election, got.Downtime, got.LongestOutage, downtime, longest)
 	}
 
@@ -492,6 +525,7 @@ func (w *world) compareAlerts(total *counts) {
 	for _, n := range replay.Entries {
 		if n.What == "alert" && n.Name == "NoLeader" && n.Time.After(w.began) {
 			total.alerts++
+			w.demandDelivery(n)
 			if c := (concern{Name: n.Name, About: n.Group + "/" + n.Component}); !w.hasCause(c, moment(n.Time)) {
 				w.failf("%s: NoLeader was raised at %s without a cause", c.About, clock(n.Time))
 			}
@@ -520,7 +554,7 @@ func (w *world) hasCause(n concern, at span) bool {
 		if n.Name != "NoLeader" {
 			return (n.About == "" || e.isAbout(n.About)) && e.couldNotKnow(at)
 		}
-		return e.isAbout(n.About) && slices.ContainsFunc(e.outages(), func(outage span) bool {
+		return e.isAbout(n.About) && slices.ContainsFunc(append(e.outages(), e.crashLoops()...), func(outage span) bool {
 			// The time counts from the last renewal. That is up to a third of the lock's
 			// life before the last work, and all of it if the holder could not renew.
 			early, late := lockLife/3+tolerance+w.stalled(outage), alertWithin+w.stalled(outage)

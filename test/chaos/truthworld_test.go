@@ -24,6 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // All servers of TestTruth run on the hub.
@@ -42,6 +43,8 @@ type world struct {
 
 	journald, apiServer, kubeEtcd, etcd, consul *server
 	elections                                   []*election
+
+	webhook webhook
 
 	began  time.Time // when journald first knew all leaders
 	checks []check   // of one goroutine, until the workload ends
@@ -67,21 +70,26 @@ observe:
 		config += w.createTokens([]string{
 			"reported-1", "reported-2", "reported-skewed-1", "reported-skewed-2", "half-reported-1",
 			"agent-1", "agent-2", "candidate-skewed-1", "candidate-skewed-2",
+			"run-1", "run-2", "run-alone-1", "kube-1", "kube-2", "kube-alone-1",
 		})
 	}
-	w.startJournald(config)
+	w.startJournald(config + w.startWebhook())
 
 	for _, e := range []*election{
-		{name: "lease", store: w.apiServer, group: namespace, kinds: [2]string{"lease", "lease"}},
-		{name: "lease-skewed", store: w.apiServer, group: namespace, kinds: [2]string{"lease", "lease"}},
-		{name: "reported", store: w.apiServer, group: namespace, kinds: [2]string{"reporter", "reporter"}},
-		{name: "reported-skewed", store: w.apiServer, group: namespace, kinds: [2]string{"reporter", "reporter"}},
-		{name: "half-reported", store: w.apiServer, group: namespace, kinds: [2]string{"reporter", "lease"}},
-		{name: "election", store: w.etcd, group: "etcd", kinds: [2]string{"election", "election"}},
-		{name: "mutex", store: w.etcd, group: "etcd", kinds: [2]string{"mutex", "mutex"}},
-		{name: "lock", store: w.consul, group: "consul", kinds: [2]string{"consul", "consul"}},
-		{name: "agent", store: w.journald, group: "managed", kinds: [2]string{"agent", "agent"}},
-		{name: "candidate-skewed", store: w.journald, group: "managed", kinds: [2]string{"managed", "managed"}},
+		{name: "lease", store: w.apiServer, group: namespace, kinds: []string{"lease", "lease"}},
+		{name: "lease-skewed", store: w.apiServer, group: namespace, kinds: []string{"lease", "lease"}},
+		{name: "reported", store: w.apiServer, group: namespace, kinds: []string{"reporter", "reporter"}},
+		{name: "reported-skewed", store: w.apiServer, group: namespace, kinds: []string{"reporter", "reporter"}},
+		{name: "half-reported", store: w.apiServer, group: namespace, kinds: []string{"reporter", "lease"}},
+		{name: "election", store: w.etcd, group: "etcd", kinds: []string{"election", "election"}},
+		{name: "mutex", store: w.etcd, group: "etcd", kinds: []string{"mutex", "mutex"}},
+		{name: "lock", store: w.consul, group: "consul", kinds: []string{"consul", "consul"}},
+		{name: "agent", store: w.journald, group: "managed", kinds: []string{"agent", "agent"}},
+		{name: "candidate-skewed", store: w.journald, group: "managed", kinds: []string{"managed", "managed"}},
+		{name: "run", store: w.journald, group: "managed", kinds: []string{"run", "run"}},
+		{name: "run-alone", store: w.journald, group: "managed", kinds: []string{"run"}},
+		{name: "kube", store: w.apiServer, group: namespace, kinds: []string{"kube", "kube"}},
+		{name: "kube-alone", store: w.apiServer, group: namespace, kinds: []string{"kube"}},
 	} {
 		w.add(e)
 	}
@@ -212,15 +220,15 @@ func (w *world) startStores() {
 		"-hcl", `session_ttl_min="1s" disable_update_check=true performance{raft_multiplier=1}`)
 }
 
-// election is a component with two workers, and the truth about it.
+// election is a component with one or two workers, and the truth about it.
 type election struct {
 	w           *world
 	name, group string
-	store       *server   // which is journald in a managed group
-	kinds       [2]string // of the workers
+	store       *server  // which is journald in a managed group
+	kinds       []string // of the workers
 
 	component string
-	workers   [2]*contender
+	workers   []*contender
 	skews     *rand.Rand
 	workLog   *bufio.Reader
 	partial   string // the beginning of a line
@@ -228,6 +236,7 @@ type election struct {
 	holdings  []*holding
 	lastOther time.Time // the last work of a leader that had a successor already
 	thaws     []time.Time
+	crashes   []time.Time // when a working command was told to crash
 	farewells []time.Time // when the last worker was told to stop
 }
 
@@ -253,7 +262,7 @@ func (w *world) add(e *election) {
 		e.component = "leases/" + e.name
 	}
 	for i, kind := range e.kinds {
-		e.workers[i] = &contender{name: fmt.Sprint(e.name, "-", i+1), kind: kind}
+		e.workers = append(e.workers, &contender{name: fmt.Sprint(e.name, "-", i+1), kind: kind})
 	}
 	e.revive()
 	file, err := os.Open(w.path(e.name + ".log"))
@@ -266,11 +275,15 @@ func (w *world) add(e *election) {
 func (e *election) String() string { return e.group + "/" + e.component }
 
 func (e *election) other(c *contender) *contender {
-	return e.workers[1-slices.Index(e.workers[:], c)]
+	return e.workers[1-slices.Index(e.workers, c)]
 }
 
 // hit sends the signal of an act. A kill and a freeze also reach the agent of the worker.
 func (e *election) hit(c *contender, a act) {
+	if a == crashLeader || a == crashAll {
+		e.crash(c)
+		return
+	}
 	e.w.log.Printf("  %s is %s", c.name, a.signal())
 	if a == stopAll {
 		e.farewells = append(e.farewells, time.Now())
@@ -280,9 +293,41 @@ func (e *election) hit(c *contender, a act) {
 	} else if a.signal() == syscall.SIGKILL {
 		c.killedAt = time.Now()
 	}
+	children := descendants(c.process.cmd.Process.Pid)
 	signalTo(c.process, a.signal())
 	if a.signal() != syscall.SIGTERM {
-		_ = syscall.Kill(-c.process.cmd.Process.Pid, a.signal()) // fails if there is no agent
+		c.signalAll(children, a.signal())
+	}
+}
+
+// signalAll reaches all of a worker's host. The command under run has a process group of its own.
+func (c *contender) signalAll(children []int, signal syscall.Signal) {
+	for _, id := range append(children, -c.process.cmd.Process.Pid) {
+		_ = syscall.Kill(id, signal) // it may have ended
+	}
+}
+
+func descendants(id int) (all []int) {
+	lists, _ := filepath.Glob("/proc/[0-9]*/status") // the pattern is valid
+	for _, list := range lists {
+		if text, err := os.ReadFile(list); err == nil && bytes.Contains(text, fmt.Appendf(nil, "\nPPid:\t%d\n", id)) {
+			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(list)))
+			all = append(append(all, child), descendants(child)...)
+		}
+	}
+	return all
+}
+
+// crash makes the command of a worker exit with an error. One that has lost its lease has none, and is killed.
+func (e *election) crash(c *contender) {
+	e.w.log.Printf("  the command of %s crashes", c.name)
+	c.process.mayExit.Store(true)
+	at, order := time.Now(), e.w.writeFile(c.name+".crash", "")
+	wait.For{AtMost: time.Second / 2, Every: 20 * time.Millisecond}.Holds(func() bool { _, err := os.Stat(order); return err != nil })
+	if os.Remove(order) == nil {
+		e.hit(c, killLeader)
+	} else {
+		e.crashes = append(e.crashes, at)
 	}
 }
 
@@ -299,7 +344,7 @@ func (e *election) revive() {
 			}
 			e.w.log.Printf("  %s is thawed", c.name)
 			c.frozenAt, e.thaws = time.Time{}, append(e.thaws, time.Now())
-			require.NoError(e.w.t, syscall.Kill(-c.process.cmd.Process.Pid, syscall.SIGCONT))
+			c.signalAll(descendants(c.process.cmd.Process.Pid), syscall.SIGCONT)
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })
 			if !c.killedAt.IsZero() && e.working() == nil { // or the kill
@@ -352,7 +397,7 @@ func (e *election) read() {
 			h.to = at
 		case began == h.began && at.Sub(h.to) < time.Second: // it took this time before it was frozen
 		default:
-			i := slices.IndexFunc(e.workers[:], func(c *contender) bool { return c.name == name })
+			i := slices.IndexFunc(e.workers, func(c *contender) bool { return c.name == name })
 			e.holdings = append(e.holdings, &holding{span: span{at, at}, began: began, worker: e.workers[i], shownAs: shownAs})
 		}
 	}

@@ -44,7 +44,8 @@ type worker struct {
 
 func main() {
 	var w worker
-	kind := flag.String("kind", "", "lease (client-go), reporter (the same, and reports), managed (package candidate) or agent")
+	kind := flag.String("kind", "", "lease (client-go), reporter (the same, and reports), managed (package candidate), "+
+		"agent, run, command (under run) or kube")
 	flag.StringVar(&w.name, "name", "", "name of the worker")
 	flag.StringVar(&w.group, "group", "", "group, and namespace of the Lease")
 	flag.StringVar(&w.component, "component", "", "managed component, or name of the Lease")
@@ -74,6 +75,13 @@ func main() {
 		err = w.report(ctx, w.component, nil)
 	case "agent":
 		err = w.followAgent(ctx)
+	case "run":
+		err = w.supervise(ctx, w.program, "run", w.group+"/"+w.component, "--name", w.name, "--", os.Args[0], "-kind", "command", "-name", w.name)
+	case "command":
+		err = w.work(ctx)
+	case "kube":
+		err = w.supervise(ctx, os.Args[0]+"-kube",
+			"-namespace", w.group, "-name", w.component, "-kubeconfig", w.kubeconfig, "-lease", w.lease.String())
 	default:
 		err = fmt.Errorf("there is no kind %q", *kind)
 	}
@@ -86,6 +94,9 @@ func main() {
 func (w *worker) work(ctx context.Context) error {
 	for began := time.Now().UnixNano(); ctx.Err() == nil; {
 		fmt.Println(time.Now().UnixNano(), began, w.name, w.name)
+		if os.Remove(w.name+".crash") == nil { // the test asks for that
+			os.Exit(crashCode)
+		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(workEvery):
@@ -243,4 +254,25 @@ func (w *worker) followAgent(ctx context.Context) error {
 	agent.Stderr = os.Stderr
 	agent.Cancel = func() error { return agent.Process.Signal(syscall.SIGTERM) }
 	return agent.Run()
+}
+
+// crashCode is the exit code of a command that was told to crash.
+const crashCode = 42
+
+// supervise starts a program again whenever it ends, as a kubelet does. After a crash the test does that.
+func (w *worker) supervise(ctx context.Context, program string, args ...string) error {
+	for ctx.Err() == nil {
+		cmd := exec.CommandContext(ctx, program, args...)
+		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+		cmd.Env = []string{"JOURNALD_SERVER=" + w.server, "JOURNALD_TOKEN_FILE=" + w.tokenFile, "POD_NAME=" + w.name}
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+		if err := cmd.Run(); cmd.ProcessState == nil || cmd.ProcessState.ExitCode() == crashCode {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(workEvery):
+		}
+	}
+	return nil
 }
