@@ -53,3 +53,11 @@ func TestProblemsOfAnotherConfiguration(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, read.Err())
 }
+
+func TestDurationInDays(t *testing.T) {
+	var f fruit
+	read, err := config.Read(file(t, "ripens: 30d\n"), "fruit example", &f)
+	require.NoError(t, err)
+	require.NoError(t, read.Err())
+	require.Equal(t, "720h", f.Ripens.String())
+}

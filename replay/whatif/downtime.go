@@ -2,6 +2,8 @@ package whatif
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/tracker"
@@ -17,6 +19,7 @@ import (
 type downtime struct {
 	track             tracker.Track
 	recorded, avoided time.Duration
+	lastCredit        time.Duration
 	// ledFrom has the time at which the baseline and the alternative have ended the present gap by themselves.
 	ledFrom [2]time.Time
 }
@@ -59,7 +62,19 @@ func (all downtimes) follow(s *tracker.Step) {
 func (d *downtime) credit(group *tracker.Track, gap tracker.Period) {
 	if baseline, alternative := tracker.Nanos(d.ledFrom[0]), tracker.Nanos(d.ledFrom[1]); alternative != 0 {
 		gap.Since, gap.Until = max(gap.Since, alternative), min(gap.Until, cmp.Or(baseline, gap.Until))
-		d.avoided += d.track.Downtime(group, []tracker.Period{gap})
+		d.lastCredit = d.track.Downtime(group, []tracker.Period{gap})
+		d.avoided += d.lastCredit
+	}
+}
+
+// notePostponed takes the credit for a failover back if the alternative orders it after all.
+func (all downtimes) notePostponed(was, would []namedDecision) {
+	for _, decision := range would {
+		if decision.Kind == "yield" && !slices.ContainsFunc(was, decision.isSimultaneous) {
+			group, component, _ := strings.Cut(decision.componentName, "/")
+			d := all.of(group, component)
+			d.avoided, d.lastCredit, d.ledFrom = d.avoided-d.lastCredit, 0, [2]time.Time{}
+		}
 	}
 }
 

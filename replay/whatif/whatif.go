@@ -264,6 +264,7 @@ func (c *comparison) addStep(r *journal.Record) error {
 		return err
 	}
 	c.compareDecisions(was, would)
+	c.downtimes.notePostponed(was, would)
 	c.downtimes.follow(new(tracker.StepOf(c.recordedView, r, result)))
 	return nil
 }

@@ -346,6 +346,27 @@ steps:
 	d := r.Components[0].Differences[i]
 	require.NotNil(t, d.Would, "it continues to fail, and yields later")
 	require.Equal(t, time.Minute, d.Would.Time.Sub(d.Was.Time))
+	require.Equal(t, r.Components[0].Leaderless.Was, r.Components[0].Leaderless.Would, "the failover is only postponed")
+}
+
+func TestPolicyGetsNoCreditForAnotherOutage(t *testing.T) {
+	r := simulate(t, runScenario(t, `
+policy: {election: managed, health: {failureThreshold: 1}}
+steps:
+  - join: {candidate: a}
+  - join: {candidate: b}
+  - health: {candidate: b, status: pass}
+  - confirm: {component: primary, session: S1, address: a1}
+  - health: {candidate: a, status: fail}
+  - release: {component: primary, session: S1, reason: yielded}
+  - advance: 2s
+  - confirm: {component: primary, session: S2, address: b1}
+  - health: {candidate: a, status: pass}
+  - release: {component: primary, session: S2, reason: lost}
+  - advance: 7s
+  - confirm: {component: primary, session: S3, address: a1}
+`), func(p *policy.Policy) { p.Health.FailureThreshold = 5 })
+	require.Equal(t, whatif.Leaderless{Was: policy.Duration(9 * time.Second), Would: policy.Duration(7 * time.Second)}, r.Components[0].Leaderless)
 }
 
 // The journal doesn't show the decisions of another elector.

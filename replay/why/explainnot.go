@@ -255,7 +255,7 @@ func (b *answerBuilder) unheardSince(cand *view.Candidate) time.Time {
 		return time.Time{}
 	}
 	proven := live.Proven(view.Holder{Group: b.group.Name, Candidate: cand.Name, Incarnation: cand.Incarnation})
-	overdue := b.inquiry.Now.Add(-3 * time.Duration(lease.RenewEvery))
+	overdue := b.inquiry.Now.Add(-2 * time.Duration(lease.RenewEvery))
 	if proven.After(overdue) || b.tracker.Find(cand.JoinedAnew).Time.After(overdue) {
 		return time.Time{}
 	}

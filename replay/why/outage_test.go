@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -48,4 +49,24 @@ func TestOutageOfJournald(t *testing.T) {
 	require.Equal(t, "a has led since 00:00:30 UTC. a lost its lease at 00:00:13 UTC. "+
 		"A term of a followed, which ended before its work began. Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.",
 		explainFor(t, records, "c", "").Summary())
+}
+
+func TestDeadStandbyIsNotAble(t *testing.T) {
+	f := NewFold("g", "rest")
+	for _, r := range scenariotest.Text(t, "name: x\n"+managed(withLeader)) {
+		f.Add(&r)
+	}
+	began := f.view.Time()
+	standby := view.Holder{Group: "g", Candidate: "jm-2", Incarnation: f.view.Group("g").Candidates["jm-2"].Incarnation}
+	f.inquiry.Now = began.Add(time.Minute)
+	for want, live := range map[string]view.Liveness{
+		"jm-2 has stopped renewing":                  {Lapsed: map[view.Holder]time.Time{standby: began}},
+		"It is not known whether jm-2 can take over": {Proven: func(view.Holder) time.Time { return began }}, // on a standby instance
+		"jm-2 is a standby that can take over":       {Proven: func(view.Holder) time.Time { return f.inquiry.Now }},
+	} {
+		f.inquiry.Liveness = live
+		answer, err := f.ExplainNot("jm-2", f.inquiry.Now)
+		require.NoError(t, err)
+		require.Contains(t, answer.Points[0].Says, want)
+	}
 }
