@@ -100,6 +100,10 @@ type watch struct {
 	// awaitedRevision is the revision that the stream must reach to catch up
 	// with a probe. It is 0 if the stream is not known to be behind.
 	awaitedRevision int64
+	// A probe shows deletions only by its count of keys. They have arrived when no more keys
+	// are left than that, or when the stream has reached the revision of the probe itself.
+	probedCount    int
+	probedRevision int64
 
 	// progressAt is the time of the last event, or of the probe that set
 	// awaitedRevision.
@@ -260,7 +264,8 @@ func (w *watch) handle(ctx context.Context, r *watchResponse) error {
 	if err := w.report(next); err != nil {
 		return err
 	}
-	if w.awaitedRevision != 0 && w.revision >= w.awaitedRevision {
+	hasDeletions := len(w.names) <= w.probedCount || w.revision >= w.probedRevision
+	if w.awaitedRevision != 0 && w.revision >= w.awaitedRevision && hasDeletions {
 		return w.reportCaughtUp()
 	}
 	return nil
@@ -293,7 +298,7 @@ func (w *watch) probe(ctx context.Context) error {
 	}
 
 	if w.awaitedRevision == 0 {
-		w.awaitedRevision = w.revision + 1
+		w.awaitedRevision, w.probedCount, w.probedRevision = w.revision+1, response.Count, response.Header.Revision
 		w.progressAt = time.Now()
 		for i := range response.Keys {
 			w.awaitedRevision = max(w.awaitedRevision, response.Keys[i].Modified)

@@ -377,7 +377,7 @@ func (o *observation) record(ctx context.Context, election string, s *State, c c
 		if e.Since.Before(o.syncedAt) {
 			e.Since = o.syncedAt // until then there was another leader
 		}
-	} else if c.isLate || time.Since(at) > maxDelay {
+	} else if c.isLate || time.Since(at) > ReportInterval/4 { // it has waited for the records before it
 		e.Since = at
 	}
 
