@@ -43,6 +43,7 @@ type answers struct {
 }
 
 // All channels agree on holders, times and causes: while the journal is followed, from its export, and after a restart.
+// It starts three hundred servers, which is too slow for the race detector. The commands' tests run this package under that.
 func TestChannelsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := newStory(t).records

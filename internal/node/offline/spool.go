@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
 )
 
 // spool is a journal in a temporary file. An export may be compressed, or come from a pipe, and
@@ -138,7 +139,8 @@ var errEnough = errors.New("the reader has enough")
 func (s *spool) Each(ctx context.Context, q records.Query, yield func(*journal.Record) bool) error {
 	rest := s.from(q.From)
 	if !q.Since.IsZero() {
-		for rest = s.index; len(rest) > 0 && rest[0].time < q.Since.UnixNano(); {
+		since := replay.Position{Time: q.Since, Floor: q.Floor, Ceiling: q.Ceiling}
+		for rest = s.index; len(rest) > 0 && since.Before(rest[0].sequence, time.Unix(0, rest[0].time)); {
 			rest = rest[1:]
 		}
 	}
