@@ -73,7 +73,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
-	arrivals, ended := make(chan arrival), make(chan struct{})
+	arrivals, ended := make(chan arrival, maxWaiting), make(chan struct{})
 	go func() {
 		defer close(ended)
 		s.watch(ctx, o.revision, arrivals)
@@ -210,3 +210,6 @@ func (s *Source) watch(ctx context.Context, revision string, arrivals chan<- arr
 		sleep.For(ctx, minWait)
 	}
 }
+
+// maxWaiting is the number of reports that get their time of arrival while the journal is slow.
+const maxWaiting = 256
