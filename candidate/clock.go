@@ -6,10 +6,3 @@ import "time"
 // measured with it instead of the wall clock, which may be set back and would
 // then prolong them. Only readings of the same clock can be compared.
 type clock func() time.Duration
-
-// monotonicClock returns Go's monotonic clock. It stops while the machine is
-// suspended.
-func monotonicClock() clock {
-	start := time.Now()
-	return func() time.Duration { return time.Since(start) }
-}

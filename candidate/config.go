@@ -1,10 +1,13 @@
 package candidate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"os"
 	"slices"
 	"time"
 
@@ -12,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -27,7 +31,9 @@ type Config struct {
 	// Priority decides between candidates that are fit to lead: the one with
 	// the highest priority is elected.
 	Priority int
-	Labels   map[string]string // informational
+	// Labels are informational, but `journald drain --host` goes by the label "host". Its
+	// default is NODE_NAME from the environment, or else the host name.
+	Labels map[string]string
 
 	// Incarnation identifies this run of the process. By default it is a
 	// new UUID. If two processes have the same Name, the one that joined
@@ -183,11 +189,17 @@ func (c *Config) setDefaults() {
 	if c.Incarnation == "" {
 		c.Incarnation = uuid.NewString()
 	}
+	if _, isSet := c.Labels[journal.HostLabel]; !isSet {
+		host, _ := os.Hostname() // without one, it is drained by its name
+		labels := map[string]string{journal.HostLabel: cmp.Or(os.Getenv("NODE_NAME"), host)}
+		maps.Copy(labels, c.Labels)
+		c.Labels = labels
+	}
 	if c.StopWithin == 0 {
 		c.StopWithin = defaultStopWithin
 	}
 	if c.clock == nil {
-		c.clock = bootClock()
+		c.clock = bootclock.Now // journald counts on while this machine is suspended
 	}
 	if c.wallClock == nil {
 		c.wallClock = time.Now

@@ -68,6 +68,9 @@ type lease struct {
 	// up all terms and joins again. See endTermsOnKeyLoss.
 	heartbeatKeyLosses uint64
 
+	// promptRenewals is the number of renewals that answer a transfer's call for a sign of life.
+	promptRenewals int
+
 	// renewed is closed and replaced when terms that wait for the lease may
 	// try again.
 	renewed chan struct{}
@@ -164,6 +167,18 @@ func (l *lease) setPolicy(p *policy.Policy) {
 		l.expiry = l.leaseStart + time.Duration(heartbeat.Lease)
 	}
 
+	select {
+	case l.settingsChanged <- struct{}{}:
+	default:
+	}
+}
+
+// answerCall renews at once, and again soon after: the active instance may get the
+// first heartbeat before the transfer that has asked for it.
+func (l *lease) answerCall() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.promptRenewals = 2
 	select {
 	case l.settingsChanged <- struct{}{}:
 	default:

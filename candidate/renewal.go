@@ -111,6 +111,8 @@ func (l *lease) renewLoop(ctx context.Context) error {
 // same as if all renewed every 5 s.
 func (l *lease) timeToNextRenewal() time.Duration {
 	switch {
+	case l.promptRenewals > 0:
+		return l.retryInterval()
 	case l.heartbeat.Lease == 0:
 		return l.renewInterval
 	case len(l.terms) > 0:
@@ -134,6 +136,7 @@ func (l *lease) nextRenewal() renewal {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
+	l.promptRenewals = max(l.promptRenewals-1, 0)
 	if duration := time.Duration(l.heartbeat.Lease); duration > 0 {
 		l.workDeadline = min(l.workDeadline, l.clock()+workDuration(duration))
 		l.expiry = min(l.expiry, l.clock()+duration)

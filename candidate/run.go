@@ -78,9 +78,8 @@ type candidate struct {
 	// lastWorkDone holds the workDone channel of each component's newest term.
 	// The next term waits for it, so that their work never overlaps.
 	lastWorkDone map[string]<-chan struct{}
-	// restartDelays has the time that the next work of each component waits
-	// before it starts.
-	restartDelays map[string]time.Duration
+	// restarts has the backoff of each component's next work.
+	restarts map[string]restart
 	// electionMismatch is set if the group's policy has the other kind of
 	// election, so that the candidate can't lead.
 	electionMismatch bool
@@ -91,17 +90,17 @@ type candidate struct {
 
 func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *candidate, err error) {
 	c = &candidate{
-		cfg:           cfg,
-		callbacks:     callbacks,
-		logger:        cfg.Logger.With("candidate", cfg.Name, "group", cfg.Client.Group()),
-		holdDown:      newHoldDown(cfg.clock),
-		mailbox:       make(chan func(*candidate), 16),
-		bundler:       &bundler{client: cfg.Client, gathers: len(cfg.Components) >= gatherFrom},
-		shuttingDown:  make(chan struct{}),
-		allWorkDone:   make(chan struct{}),
-		terms:         map[string]*termRun{},
-		lastWorkDone:  map[string]<-chan struct{}{},
-		restartDelays: map[string]time.Duration{},
+		cfg:          cfg,
+		callbacks:    callbacks,
+		logger:       cfg.Logger.With("candidate", cfg.Name, "group", cfg.Client.Group()),
+		holdDown:     newHoldDown(cfg.clock),
+		mailbox:      make(chan func(*candidate), 16),
+		bundler:      &bundler{client: cfg.Client, gathers: len(cfg.Components) >= gatherFrom},
+		shuttingDown: make(chan struct{}),
+		allWorkDone:  make(chan struct{}),
+		terms:        map[string]*termRun{},
+		lastWorkDone: map[string]<-chan struct{}{},
+		restarts:     map[string]restart{},
 	}
 	if c.health, err = newHealthReporter(c, cfg.Checks); err != nil {
 		return nil, fmt.Errorf("candidate: %w", err)
@@ -250,6 +249,9 @@ func (c *candidate) join() {
 	})
 }
 
+// restart delays the next work. The delay counts from the end of the last, so that a later term does not lie idle.
+type restart struct{ delay, since time.Duration }
+
 // termReleased tells finishTerm that the end of the term needs no further
 // report, so the candidate does not have to join again.
 const termReleased = true
@@ -269,9 +271,9 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 
 	var delay time.Duration
 	if cause == nil {
-		delay = nextRestartDelay(c.restartDelays[t.term.Component], t.workDuration)
+		delay = nextRestartDelay(c.restarts[t.term.Component].delay, t.workDuration)
 	}
-	c.restartDelays[t.term.Component] = delay
+	c.restarts[t.term.Component] = restart{delay: delay, since: c.cfg.clock()}
 	c.rejoinIfIdle()
 }
 
@@ -379,7 +381,7 @@ func (c *candidate) waitForWork(ctx context.Context) bool {
 // were released. It takes at most half of [Config.StopWithin]. If the journal
 // is unreachable, it will notice the candidate's silence after a while.
 func (c *candidate) leave(ctx context.Context, reason string) {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.StopWithin/2)
+	ctx, cancel := context.WithTimeout(ctx, min(c.cfg.StopWithin, defaultStopWithin)/2)
 	defer cancel()
 
 	// A join that is stored after the leave would make the candidate

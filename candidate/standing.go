@@ -38,6 +38,9 @@ func (c *candidate) followJournalState() error {
 // journal, and joins again if necessary. It may be applied to the same state
 // more than once.
 func (c *candidate) applyJournalState(s client.Standing) {
+	if s.Called > c.journalState.Called && c.journalState.Sequence != 0 {
+		c.lease.answerCall()
+	}
 	c.journalState = s
 	if s.Sequence == 0 {
 		return // nothing has arrived from the journal yet
@@ -177,7 +180,8 @@ func (c *candidate) startTerm(granted *client.Term, p *policy.Policy) *termRun {
 	t.term.managed = true
 	t.term.confirmAttempt.Store(granted.Attempt)
 	t.previousWorkDone = c.lastWorkDone[granted.Component]
-	t.startDelay = c.restartDelays[granted.Component]
+	backoff := c.restarts[granted.Component]
+	t.startDelay = max(backoff.since+backoff.delay-c.cfg.clock(), 0)
 	c.lastWorkDone[granted.Component] = t.workDone
 	c.lease.addTerm(t.term, t.stopWork) // here, so that rejoinIfIdle knows at once that it waits
 	c.tasks.Go(t.runManaged)

@@ -116,8 +116,8 @@ func (c *testClient) clock() time.Duration {
 
 // runningClock returns the clock of a machine that was started an hour ago.
 func runningClock() clock {
-	sinceStart := monotonicClock()
-	return func() time.Duration { return time.Hour + sinceStart() }
+	start := time.Now()
+	return func() time.Duration { return time.Hour + time.Since(start) }
 }
 
 // call carries out a request, subject to the faults.

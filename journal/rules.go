@@ -89,6 +89,12 @@ func (d *Join) validate(c *checker) {
 	c.incarnation(d.Incarnation)
 	c.address(d.Address, optional)
 	c.properties("labels", d.Labels)
+	c.notNegative("stopWithin", d.StopWithin)
+	c.notNegative("oncePer", d.OncePer)
+	c.safeInteger("lapsed", d.Lapsed)
+	if d.OncePer != 0 && !d.Job {
+		c.fail("oncePer", "needs job: true")
+	}
 	if d.Priority > maxSafeInteger || d.Priority < -maxSafeInteger {
 		c.fail("priority", fmt.Sprintf(
 			"%d is beyond 2^53-1, the largest number that every JSON reader holds exactly",

@@ -24,8 +24,22 @@ type Join struct {
 	Priority    int               `json:"priority,omitzero"` // higher first
 	Labels      map[string]string `json:"labels,omitempty"`
 	Managed     bool              `json:"managed,omitzero"` // asks for a managed election in a new group
+
+	// StopWithin is the time that its work may need to stop, if that exceeds the policy's lease.releaseWithin.
+	StopWithin policy.Duration `json:"stopWithin,omitzero"`
+	// Job is set if its work ends by itself, so that its components need no leader between two runs.
+	Job bool `json:"job,omitzero"`
+	// OncePer keeps a job from being elected if a run has begun in the present period of this length.
+	OncePer policy.Duration `json:"oncePer,omitzero"`
+	// Defers has the join refused while another process of this name holds a managed term.
+	// Terms with an epoch up to Lapsed don't count, since the sender has seen their lease end.
+	Defers bool   `json:"defers,omitzero"`
+	Lapsed uint64 `json:"lapsed,omitzero"`
 	unknownMembers
 }
+
+// HostLabel is the label of a [Join] that names the candidate's machine.
+const HostLabel = "host"
 
 // Leave ends a candidate's eligibility.
 type Leave struct {

@@ -491,7 +491,7 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
 	if c.isNewsFirst {
-		c.isNewsFirst = !c.view.Sift(now, c.Liveness(), siftPortion)
+		c.isNewsFirst = !c.view.Sift(now, c.decidingLiveness(), siftPortion)
 		work.wakeAt(now)
 	} else {
 		c.decide(now)
@@ -513,7 +513,7 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 
 // decide makes the next Poll return the decisions that are due.
 func (c *Core) decide(now time.Time) {
-	for _, p := range c.view.Decide(now, c.Liveness(), c.isGroupBusy) {
+	for _, p := range c.view.Decide(now, c.decidingLiveness(), c.isGroupBusy) {
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		if c.pendingDecisions[p.Group] { // the decision before it is in the same batch
 			batch := &c.newBatches[len(c.newBatches)-1]

@@ -113,6 +113,8 @@ type candidateLease struct {
 	lastSeen         time.Duration // time of the last heartbeat, health report or join
 	ownsHeartbeatKey bool          // the key has had a heartbeat of this incarnation
 
+	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
+
 	renewalCutoff *renewalCutoff // nil while the holder can still renew the lease
 	pendingExpiry *Expiry        // a requested tombstone without an answer
 
@@ -286,6 +288,7 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 	}
 
 	lease := l.leaseOf(g, name, incarnation)
+	l.noteHeard(lease)
 	lease.refreshLastSeen = true
 	lease.refreshRenewedAt = lease.refreshRenewedAt || l.newestEpoch(lease) == 0
 	l.checkSoon(lease)
@@ -407,6 +410,7 @@ func (l *leaseTracker) handleOtherIncarnationHeartbeat(
 // leaseRenewed handles a renewal. The lease needs a check only if it had
 // expired or the candidate was silent.
 func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
+	l.noteHeard(lease)
 	lease.renewedAt = at
 	lease.lastSeen = at
 	lease.refreshRenewedAt = false
@@ -618,7 +622,7 @@ func (l *leaseTracker) isReleaseOverdue(
 		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.isRenewalBlocked(t.Epoch) {
 			continue
 		}
-		left := t.Yield.Since.Add(time.Duration(g.Policy.Lease.ReleaseWithin)).Sub(now)
+		left := t.Yield.Since.Add(g.ReleaseWithin(t)).Sub(now)
 		if left <= 0 {
 			return true
 		}

@@ -52,6 +52,7 @@ type agent struct {
 	stopped     bool      // another incarnation has taken the key
 	ownsKey     bool      // it has written the key at least once
 	nextRenewal time.Time // time of its next renewal
+	answered    uint64    // the last call for a sign of life that it has answered
 }
 
 func newHeartbeatBucket() *heartbeatBucket {
@@ -187,6 +188,18 @@ func (w *world) renewDueHeartbeats() {
 	for _, name := range due {
 		w.renewHeartbeat(w.heartbeats.agents[name])
 	}
+}
+
+// answerCalls lets the agents renew that a transfer has asked to, and reports whether there was one.
+func (w *world) answerCalls() (hasAnswered bool) {
+	g := w.view.Group(group)
+	for _, name := range slices.Sorted(maps.Keys(w.heartbeats.agents)) {
+		if a := w.heartbeats.agents[name]; g != nil && g.Candidates[name] != nil && g.Candidates[name].Called > a.answered {
+			a.answered, hasAnswered = g.Candidates[name].Called, true
+			w.renewHeartbeat(a)
+		}
+	}
+	return hasAnswered
 }
 
 // nextHeartbeat returns the time at which the next heartbeat is due, or zero.

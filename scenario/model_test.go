@@ -104,13 +104,14 @@ func TestScenariosFollowTheRules(t *testing.T) {
 }
 
 // isModeled reports whether the model covers a scenario. It knows no observed
-// systems, late or repeated events and frozen instances.
+// systems, jobs, late or repeated events and frozen instances.
 func isModeled(s *Scenario) bool {
 	observes := slices.ContainsFunc(s.targets(), func(t journal.Target) bool { return t.Observe || t.Guarded })
 	return !observes && !slices.ContainsFunc(s.steps, func(step step) bool {
 		isObserved := bytes.Contains(step.value, []byte(`"observer":`)) || bytes.Contains(step.value, []byte(`"observed":`))
 		isLate := bytes.Contains(step.value, []byte(`"late":`))
-		return isObserved || isLate || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
+		isJob := bytes.Contains(step.value, []byte(`"job":`)) || bytes.Contains(step.value, []byte(`"defers":`))
+		return isObserved || isJob || isLate || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
 	})
 }
 

@@ -53,6 +53,11 @@ func (w *world) hasSettled() bool {
 	// Assume that the timeouts run one after another. The lease counts twice:
 	// after ending a lease, the projector may still wait out its last renewal.
 	releaseWithin := time.Duration(policy.Lease.ReleaseWithin)
+	if g := w.view.Group(group); g != nil {
+		for _, k := range g.Candidates {
+			releaseWithin = max(releaseWithin, time.Duration(k.StopWithin))
+		}
+	}
 	settleTime := 2*longestLease + releaseWithin + staleAfter + lockDuration
 	return w.now.Sub(w.changedAt) > settleTime
 }

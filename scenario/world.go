@@ -274,7 +274,7 @@ func (w *world) runUntilIdle() error {
 		if err != nil {
 			return err
 		}
-		if !busy {
+		if !busy && !w.answerCalls() {
 			return nil
 		}
 	}

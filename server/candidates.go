@@ -28,6 +28,9 @@ func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time, live 
 		ExcludedUntil: candidate.ExcludedUntil,
 		Components:    candidate.Components,
 		Address:       candidate.Address,
+		Host:          candidate.Labels[journal.HostLabel],
+		ExcludedOn:    candidate.ExcludedOn,
+		StopWithin:    candidate.StopWithin,
 		LastHealthRun: candidate.Reported,
 	}
 

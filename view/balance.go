@@ -74,10 +74,25 @@ func (g *Group) planLoad(p *Proposal) {
 	}
 }
 
+// deferBalance notes a leave, which may be a step of a rolling restart. The next step gives the restarted
+// candidate its share anyway, so moves in between would be in vain.
+func (f *recordApplier) deferBalance(d *journal.Leave) {
+	if g := f.group; g.isBalanced() && g.has(feature.FailingTerms) && !journal.IsFailure(d.Reason) && g.Candidates[d.Candidate].Tick == nil {
+		g.LastLeave = f.view.time
+	}
+}
+
+func (g *Group) balancesFrom() time.Time {
+	return g.LastLeave.Add(time.Duration(g.Policy.Health.HoldDown))
+}
+
 // decideMoves returns yields that make the loads more even. They take from the candidate that
 // leads the most, since a move from any other would need a second one. Each candidate takes over
 // one component at a time, so that few are without a leader at once.
 func (v *View) decideMoves(g *Group, now time.Time, live Liveness) (moves []Proposal) {
+	if now.Before(g.balancesFrom()) {
+		return nil
+	}
 	defer func() { g.index.plannedLoad = nil }()
 	moved := map[*Component]bool{}
 	for len(moves) < maxMoves && (moves == nil || !live.Singly) {
@@ -127,7 +142,7 @@ func (g *Group) nextMove(now time.Time, live Liveness, moved map[*Component]bool
 // from its working leader, or nil.
 func (d *decider) successorForBalance() (next *Candidate) {
 	g, c, t := d.group, d.component, d.component.Term
-	if !g.isBalanced() || g.Paused || t == nil || !t.Confirmed || t.Released || t.Forced || t.Yield != nil {
+	if !g.isBalanced() || g.Paused || c.IsJob() || t == nil || !t.Confirmed || t.Released || t.Forced || t.Yield != nil {
 		return nil
 	}
 	holder := g.Candidates[t.Candidate]
@@ -135,6 +150,9 @@ func (d *decider) successorForBalance() (next *Candidate) {
 		return nil
 	}
 	for _, k := range c.candidates {
+		if d.now.Before(g.unfitUntil(k)) {
+			continue
+		}
 		mayTakeOver := k != holder && k.Priority >= holder.Priority && d.isAlive(k) && g.isFitForTransfer(c, k, d.now)
 		// One that yields is about to be held down, and a transfer may be meant to drain it.
 		if mayTakeOver && !g.IsYielding(k.Name) && (next == nil || g.compareLoads(k, next) < 0) {
@@ -166,6 +184,7 @@ func (d *decider) awaitHoldDowns() {
 		until, _ := d.group.HeldDownAt(k, d.now)
 		d.reevaluateAt(until)
 	}
+	d.reevaluateAt(d.group.balancesFrom())
 }
 
 // compareLoads puts the candidate with the lower load first, or else the one that joined first.

@@ -86,7 +86,7 @@ func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Prop
 		if _, isGrant := p.Data[len(p.Data)-1].(*journal.Grant); isGrant {
 			events -= len(p.Data) - 1 // a hand-over is stored as one record
 		}
-		if live.Singly || p.Component == "" || g.changesHolder(p, now) {
+		if live.Singly || p.Component == "" || g.changesHolder(p, now) || g.changesFailedTerms(p) {
 			break // it concerns other components
 		}
 		g.planLoad(p)
@@ -150,7 +150,7 @@ func (v *View) applyHandOver(r *journal.Record) (result Result) {
 type electability struct{ isHeldDown, hasPassed, isByTime, hasLostLease bool }
 
 func (g *Group) electabilityOf(k *Candidate, now time.Time) (e electability) {
-	if _, e.isHeldDown = g.HeldDownAt(k, now); e.isHeldDown {
+	if _, e.isHeldDown = g.heldDownAfterYield(k, now); e.isHeldDown {
 		e.hasPassed, e.isByTime = k.HeldDown.Passed, k.HeldDown.ByTime
 	}
 	e.hasLostLease = k.hasLostLease()

@@ -232,6 +232,7 @@ func groupRules() []func(*decider) {
 		(*decider).expireOrders,
 		(*decider).reportSilentCandidates,
 		(*decider).updateAllSilentAlert,
+		(*decider).updateCandidateFailingAlert,
 		(*decider).awaitHoldDowns,
 		(*decider).forgetCandidatesOrGroup,
 	}
@@ -274,6 +275,9 @@ func componentRules(version int) []func(*decider) {
 	}
 	if feature.ElectionConflict.In(version) {
 		rules = append(rules, (*decider).updateElectionConflictAlert)
+	}
+	if feature.Jobs.In(version) {
+		rules = append(rules, (*decider).updateRunFailedAlert)
 	}
 	return rules
 }
@@ -330,6 +334,8 @@ const (
 	alertYieldIgnored       = "YieldIgnored"
 	alertLockAbandoned      = "LockAbandoned"
 	alertElectionConflict   = "ElectionConflict"
+	alertRunFailed          = "RunFailed"
+	alertCandidateFailing   = "CandidateFailing"
 )
 
 // updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In
@@ -360,7 +366,7 @@ func (d *decider) updateFlappingAlert() {
 	// Leadership is flapping if more terms than the policy allows began within
 	// its health window.
 	first := len(starts) - limit - 1
-	if first >= 0 && !d.component.HasEnded() && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
+	if first >= 0 && !d.component.IsJob() && !d.component.HasEnded() && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
 		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
 			return fmt.Sprintf("more than %d terms within %s", limit, window)
 		})

@@ -82,6 +82,7 @@ func (d *decider) hasTransfer() bool {
 // electLeader elects a leader if the component has none (rule Election).
 func (d *decider) electLeader() {
 	next := d.bestCandidate(func(k *Candidate) bool { return d.isEligible(k) && !d.isOnlyInBackup(k) })
+	next = d.orFallback(next)
 
 	// The holder may have ended its term with a revoke in place of a release.
 	if y := d.component.handoverState().Successor; y != nil && d.group.has(feature.SteeredElector) {
@@ -103,7 +104,7 @@ func (d *decider) electLeader() {
 // lease, and grants the next one (rules Handover and LeaseExpiry).
 func (d *decider) replaceHolder(reason string, cause ...uint64) {
 	next := d.successor()
-	if next == nil && len(d.component.candidates) > 0 {
+	if next == nil && len(d.component.candidates) > 0 && !d.component.IsJob() {
 		// None of the candidates is eligible right now. Leave the term open, so
 		// that it still shows the last leader.
 		return
@@ -125,6 +126,9 @@ func (d *decider) replaceUnconfirmedHolder() {
 		return k.Name != t.Candidate && !k.isFailing() && !d.component.hasFailedToConfirm(k) &&
 			d.isEligible(k)
 	})
+	if k := d.orFallback(next); k != nil && k.Name != t.Candidate && !d.component.hasFailedToConfirm(k) {
+		next = k
+	}
 	if y := t.Yield; y != nil && y.To != t.Candidate {
 		if k := d.requestedSuccessor(y.To, y.Forced); k != nil && !d.component.hasFailedToConfirm(k) {
 			next = k
@@ -163,7 +167,7 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 
 // successor returns the next leader: the candidate that the yield names if it
 // can still take over, or else the best other one. The old leader is reelected
-// in two cases only: no other candidate is eligible, or it has yielded or
+// in two cases only: the others are not eligible or keep failing, or it has yielded or
 // restarted and is now healthier than all of them.
 func (d *decider) successor() *Candidate {
 	t := d.component.Term
@@ -173,6 +177,11 @@ func (d *decider) successor() *Candidate {
 		}
 	}
 
+	return d.orFallback(d.bestAfterHolder())
+}
+
+func (d *decider) bestAfterHolder() *Candidate {
+	t := d.component.Term
 	next := d.bestCandidate(func(k *Candidate) bool { return !d.isFormerHolder(k) && d.isEligible(k) })
 	holder := d.bestCandidate(func(k *Candidate) bool {
 		return d.isFormerHolder(k) && d.hasReportedSinceLeaseExpiry(k) && d.isEligible(k)
@@ -181,6 +190,9 @@ func (d *decider) successor() *Candidate {
 		return holder
 	}
 
+	if holder != nil && d.failureSortKey(holder) != d.failureSortKey(next) {
+		return d.bestCandidate(func(k *Candidate) bool { return k == holder || k == next })
+	}
 	mayFollowItself := holder != nil && (t.Yield != nil || holder.Incarnation != t.Incarnation)
 	if mayFollowItself && holder.healthSortKey() < next.healthSortKey() {
 		return holder
@@ -235,12 +247,12 @@ func (d *decider) isEligible(k *Candidate) bool { return !k.Excluded && d.isAliv
 // isAliveWithOldWorkStopped reports whether a candidate is alive, and has
 // stopped the work of its earlier terms.
 func (d *decider) isAliveWithOldWorkStopped(k *Candidate) bool {
-	return d.isAlive(k) && !k.hasLostLease() &&
+	return d.isAlive(k) && !k.hasLostLease() && d.component.SkipReason(k) == "" &&
 		d.deadlinePassed(d.component.formerLeaderStopDeadline(d.group, k))
 }
 
 // bestCandidate returns the best of the candidates for which the function
-// allowed returns true, or nil. Healthy candidates come first, then those that
+// allowed returns true, or nil. Of those whose terms don't keep failing, healthy ones come first, then those that
 // are not held down, then those with a higher priority, then those that joined
 // earlier.
 func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
@@ -255,6 +267,7 @@ func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
 
 func (d *decider) isBetterCandidate(a, b *Candidate) bool {
 	order := cmp.Or(
+		cmp.Compare(d.failureSortKey(a), d.failureSortKey(b)),
 		cmp.Compare(a.healthSortKey(), b.healthSortKey()),
 		cmp.Compare(d.holdDownSortKey(a), d.holdDownSortKey(b)),
 	)

@@ -44,10 +44,12 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 	if !f.group.has(feature.Failures) {
 		return
 	}
+	c.endRun(reason)
 	v := Vacancy{End: journal.EndFailed, RecordedAt: f.view.time, NeededSince: c.Vacancy().NeededSince}
 	switch {
 	case journal.IsFailure(reason):
 		f.countFailure(c, c.Term.Candidate+" "+truncate(strings.TrimSpace(reason)))
+		f.blameHolder(c, reason)
 	case reason == reasonLockLost && c.Term.Released && c.Vacancy().End == "":
 		v.End = journal.EndLapsed
 	default:
@@ -78,6 +80,9 @@ func (f *recordApplier) noteRevokeReason(d *journal.Revoke) {
 	f.noteStopReason(c, d.Reason)
 	if d.Lease != nil && f.group.has(feature.Failures) && !c.Term.Released && c.Vacancy().End != journal.EndReleased {
 		f.countFailure(c, "")
+		if f.group.isCrash(c.Term, d) {
+			f.blameHolder(c, "lost its lease soon after its start")
+		}
 	}
 }
 

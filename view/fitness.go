@@ -58,11 +58,14 @@ func (g *Group) isAvailableWithoutHealthChecks(k *Candidate) bool {
 // enough for it to take over, ok is false.
 func (g *Group) earliestAvailableTime(c *Component, k *Candidate) (from time.Time, ok bool) {
 	isYielding := c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
-	if isYielding || !g.takesPartInElection(c, k) {
+	if isYielding || c.SkipReason(k) != "" || !g.takesPartInElection(c, k) {
 		return time.Time{}, false
 	}
 
 	at := c.formerLeaderStopDeadline(g, k)
+	if !g.areFailuresWaived(c, k) {
+		at = maxTime(at, g.unfitUntil(k))
+	}
 	if h := k.HeldDown; h != nil && !g.isHoldDownWaived(c, k) {
 		if !h.Passed && !h.ByTime {
 			return at, false // it has to pass its checks first
@@ -165,10 +168,18 @@ func (g *Group) StoppingUntil(c *Component, k *Candidate) time.Time {
 	return c.formerLeaderStopDeadline(g, k)
 }
 
-// HeldDownAt reports whether a candidate that has yielded can't be elected yet
+// HeldDownAt reports whether a candidate that has yielded or keeps failing can't be elected yet
 // at a time. The result until is the end of this hold-down, or zero if the
 // candidate must pass its checks first.
 func (g *Group) HeldDownAt(k *Candidate, now time.Time) (until time.Time, held bool) {
+	until, held = g.heldDownAfterYield(k, now)
+	if unfit := g.unfitUntil(k); unfit.After(now) && (!held || !until.IsZero()) {
+		return maxTime(until, unfit), true
+	}
+	return until, held
+}
+
+func (g *Group) heldDownAfterYield(k *Candidate, now time.Time) (until time.Time, held bool) {
 	h := k.HeldDown
 	switch {
 	case h == nil:

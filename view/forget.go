@@ -118,7 +118,7 @@ func (k *Candidate) isOver(g *Group) bool {
 // isOver reports whether nothing keeps a component but its time. An alert does, so a lost
 // leader stays in sight until somebody ends its election.
 func (c *Component) isOver(g *Group, now time.Time) bool {
-	if (c.Term != nil && !c.HasEnded()) || len(c.candidates)+len(c.Alerts) > 0 {
+	if (c.Term != nil && !c.HasEnded()) || len(c.candidates)+len(c.Alerts) > 0 || now.Before(c.job().keptUntil()) {
 		return false
 	}
 	h := c.handoverState()
@@ -159,6 +159,7 @@ func (d *decider) forgetComponent() {
 	for _, p := range g.Pending {
 		d.reevaluateAt(p.Until)
 	}
+	d.reevaluateAt(c.job().keptUntil())
 	if c.isOver(g, d.now) && d.isUnused(c.handoverState().Used) {
 		d.decidedEvents = []journal.Data{&journal.Forget{}}
 	}

@@ -331,7 +331,7 @@ func (g *Group) isWorking(t *Term) bool {
 // joined for it, clients still see its last leader, or an observer has found it.
 func (c *Component) needsLeader() bool {
 	switch {
-	case c.HasEnded():
+	case c.HasEnded(), c.IsJob():
 		return false
 	case c.FromObserver():
 		return c.Leader() != nil || c.Handover.Vacancy != nil
@@ -385,7 +385,7 @@ func (f *recordApplier) endElection() {
 	if c.Vacancy().End == journal.EndFinished && !c.LeaderlessSince.IsZero() {
 		h.EndedAt = c.LeaderlessSince // the wait for a successor was no downtime
 	}
-	h.Vacancy, h.Failures, h.Conflict = nil, nil, ""
+	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, nil, ""
 	if i := c.OpenInterruption(); i != nil {
 		i.Until = f.view.time
 	}

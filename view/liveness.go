@@ -47,6 +47,10 @@ type Liveness struct {
 	// which is later if journald was away.
 	Proven func(Holder) time.Time
 
+	// HeardSince reports whether a candidate has shown that it is alive since the
+	// record with this sequence was applied. If it is nil, all have.
+	HeardSince func(h Holder, sequence uint64) bool
+
 	// ResumedAt is the time of the instance's takeover, or of the end of its last
 	// stall. Reports from before it may still be on their way.
 	ResumedAt time.Time

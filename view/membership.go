@@ -89,6 +89,16 @@ type Candidate struct {
 	// AsksManaged is set if its latest join has asked journald to elect.
 	AsksManaged bool `json:"asksManaged,omitzero"`
 
+	// StopWithin is that of its join. Tick is set if it has joined as a job.
+	StopWithin policy.Duration `json:"stopWithin,omitzero"`
+	Tick       *tick           `json:"tick,omitzero"`
+	// Failed has its terms that have failed in a row. It outlasts a restart.
+	Failed *failedTerms `json:"failed,omitzero"`
+	// Called is the sequence of the latest transfer that has asked it for a sign of life.
+	Called uint64 `json:"called,omitzero"`
+	// ExcludedOn is the host on which it ran when it was excluded. A pod may have moved since.
+	ExcludedOn string `json:"excludedOn,omitzero"`
+
 	Used timestamp `json:"used,omitzero"` // like that of a [Group]
 
 	// Clock is nil while the candidate's reports arrive at the times they state.
@@ -185,6 +195,10 @@ func (g *Group) evictOldestAbsentCandidate() {
 // applyJoin handles a join: it adds a candidate, or changes its components and
 // priority (rule Join).
 func (f *recordApplier) applyJoin(d *journal.Join) Result {
+	if why := f.namesakeRefusal(d); why != "" {
+		f.departFromReleasedRules()
+		return f.result(Stale, why)
+	}
 	k := f.findOrAddCandidate(d.Candidate)
 	if k.findReplacedIncarnation(d.Incarnation) != nil {
 		return f.result(Stale, "the incarnation was replaced by a newer one")
@@ -216,27 +230,33 @@ func (f *recordApplier) applyJoin(d *journal.Join) Result {
 	k.Heard = f.record.Sequence
 	f.resumeTermsAfterLeave(k)
 	k.Left, k.LeftAt = 0, time.Time{}
+	f.describeCandidate(k, d)
+
+	// Rule ObserversSilent depends on the set of candidates that report health.
+	f.groupNeedsEvaluation = isAlertActive(f.group.Alerts, alertObserversSilent) ||
+		reportedHealth != k.reportsHealth()
+	f.group.addCandidate(k)
+	f.noteTick(k, d)
+	for _, name := range k.Components {
+		f.reopen(f.group.Components[name])
+	}
+	f.queueComponentsOfCandidate(k)
+	return f.appliedResult()
+}
+
+// describeCandidate takes what a join tells of its sender.
+func (f *recordApplier) describeCandidate(k *Candidate, d *journal.Join) {
 	k.KnowsBatches = f.group.has(feature.Batches) && f.record.Event.FollowsNewRules()
 	k.KnowsTermOrder = f.group.has(feature.TermOrder) && senderKnows(&f.record.Event, feature.TermOrder)
 	if f.group.Batched && !k.KnowsBatches {
 		f.addAnomaly(&f.group.Anomalies, "old-client", k.Name+" has joined directly through NATS; "+
 			"if it is a Go client or agent of 0.1.0 or older, it learns of no grant until it is restarted or upgraded")
 	}
-	k.Components = slices.Clone(d.Components)
-	k.Address = d.Address
+	k.Components, k.Address, k.Priority, k.Labels = slices.Clone(d.Components), d.Address, d.Priority, d.Labels
 	k.AsksManaged = d.Managed && f.group.has(feature.ElectionConflict)
-	k.Priority = d.Priority
-	k.Labels = d.Labels
-
-	// Rule ObserversSilent depends on the set of candidates that report health.
-	f.groupNeedsEvaluation = isAlertActive(f.group.Alerts, alertObserversSilent) ||
-		reportedHealth != k.reportsHealth()
-	f.group.addCandidate(k)
-	for _, name := range k.Components {
-		f.reopen(f.group.Components[name])
+	if f.group.has(feature.SafeTransfers) {
+		k.StopWithin = d.StopWithin
 	}
-	f.queueComponentsOfCandidate(k)
-	return f.appliedResult()
 }
 
 // isUnusedButFor reports whether no other candidate has joined, and no election is known.
@@ -308,6 +328,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) Result {
 	f.releaseTerms(k)
 	f.stopTermsAtLeave(k, d.Reason)
 	f.endRefusedElections(k)
+	f.deferBalance(d)
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

@@ -94,7 +94,14 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 		const detail = "it was the leader, and has not confirmed that it stopped"
 		add(Obstacle{Name: obstacleStopping, Detail: detail, Until: until})
 	}
-	if until, held := g.HeldDownAt(k, now); held && !g.isHoldDownWaived(c, k) {
+	if until := g.unfitUntil(k); until.After(now) && !g.areFailuresWaived(c, k) {
+		detail := fmt.Sprintf("%d of its terms in a row have failed; %s", k.Failed.Count, k.Failed.Report)
+		add(Obstacle{Name: obstacleHeldDown, Detail: detail, Until: until})
+	}
+	if reason := c.SkipReason(k); reason != "" {
+		add(Obstacle{Name: obstacleHeldDown, Detail: reason})
+	}
+	if until, held := g.heldDownAfterYield(k, now); held && !g.isHoldDownWaived(c, k) {
 		add(Obstacle{Name: obstacleHeldDown, Detail: "it has stepped down", Until: until})
 	}
 	return obstacles

@@ -27,9 +27,10 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 
 	isRejectedByOldRules := f.group.has(feature.LastingTransfers) && !f.legacyRulesAcceptTransfer(d)
 	order := &Transfer{Sequence: f.record.Sequence, To: d.To, Force: d.Force, Reason: d.Reason}
-	if f.group.Policy.Election == policy.Managed {
-		order.Until = f.view.time.Add(time.Duration(f.group.Policy.Lease.Duration))
+	if lifetime := f.group.transferLifetime(); lifetime != 0 {
+		order.Until = f.view.time.Add(lifetime)
 	}
+	f.callSuccessors(order)
 	f.component.mutableHandover().Transfer = order
 	f.view.addPendingTransfer(f.group, f.component)
 
@@ -99,8 +100,7 @@ func (g *Group) transferObstacle(c *Component, to string, force bool, now time.T
 }
 
 // pendingTransfer returns the transfer that has not been carried out yet, or
-// nil. In a managed election the order expires after the duration of a lease,
-// so that it has no late effect.
+// nil. The order expires, so that it has no late effect.
 func (c *Component) pendingTransfer(now time.Time) *Transfer {
 	o := c.handoverState().Transfer
 	if o != nil && !o.Until.IsZero() && !o.Until.After(now) {
@@ -132,7 +132,7 @@ func (v *View) extendTransferDeadlines(acted uint64) {
 			continue
 		}
 		if order.Sequence > acted && !order.Until.IsZero() {
-			order.Until = v.time.Add(time.Duration(g.Policy.Lease.Duration))
+			order.Until = v.time.Add(cmp.Or(g.transferLifetime(), time.Duration(g.Policy.Lease.Duration)))
 			c.isCachedHashValid = false
 			g.hashCache.valid = false
 			v.queue.add(g, c)
@@ -147,6 +147,9 @@ func (f *recordApplier) applyExclude(d *journal.Exclude) Result {
 	k.Excluded = true
 	k.ExcludedUntil = d.Until.UTC()
 	k.ExcludedBy = f.record.Sequence
+	if f.group.has(feature.SafeTransfers) {
+		k.ExcludedOn = k.Labels[journal.HostLabel]
+	}
 	k.Heard = f.record.Sequence
 
 	f.queueComponentsOfCandidate(k)
@@ -167,7 +170,7 @@ func (f *recordApplier) applyInclude(d *journal.Include) Result {
 
 	k.Excluded = false
 	k.ExcludedUntil = time.Time{}
-	k.ExcludedBy = 0
+	k.ExcludedBy, k.ExcludedOn = 0, ""
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

@@ -135,7 +135,7 @@ func TestReleasedClientsAgree(t *testing.T) {
 				for i := range got.Terms {
 					got.Terms[i].Since = want.Terms[i].Since
 				}
-				got.StandBack = want.StandBack // which released clients don't have
+				got.StandBack, got.Called = want.StandBack, want.Called // which released clients don't have
 				if result.Group.IsChosen(result.Group.Candidates[name]) {
 					got.Covered = want.Covered // they keep to their hold-down
 				}

@@ -40,6 +40,9 @@ type Group struct {
 	// Changed is like that of a [Component], for the decisions about the group itself.
 	Changed uint64 `json:"changed,omitzero"`
 
+	// LastLeave is the time of the last orderly leave in a group with balance.
+	LastLeave time.Time `json:"lastLeave,omitzero"`
+
 	// LongestLease is the longest lease.duration in any policy that the
 	// group ever had. A candidate may still use a lease of this duration.
 	LongestLease policy.Duration `json:"longestLease,omitzero"`
@@ -221,6 +224,10 @@ type Handover struct {
 	// Late has the terms of rule LateTerm, the oldest first, and LateReports the sessions that may become one.
 	Late        []LateSession `json:"late,omitempty"`
 	LateReports []LateSession `json:"lateReports,omitempty"`
+	// Job is set once a job has joined for the component.
+	Job *jobState `json:"job,omitzero"`
+	// Drained is the last leader that has handed over because it was excluded.
+	Drained *drained `json:"drained,omitzero"`
 
 	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
 	isForgotten bool
@@ -369,8 +376,8 @@ type Overlap struct {
 // Transfer is an operator's order to move leadership to another candidate.
 type Transfer struct {
 	Sequence uint64 `json:"sequence"`
-	// Until is the time at which the order expires. Only managed elections
-	// set it. If no instance of journald was acting in the meantime, the
+	// Until is the time at which the order expires. Older rules set it only in managed
+	// elections. If no instance of journald was acting in the meantime, the
 	// next takeover postpones it.
 	Until  time.Time `json:"until,omitzero" clock:"-"`
 	To     string    `json:"to,omitzero"`    // if empty, the best candidate is chosen

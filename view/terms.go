@@ -130,6 +130,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		term.Incarnation = holder.Incarnation
 		term.Unfit = holder.lastHealthRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
 		f.noteExcludedWinner(holder)
+		f.beginTrial(holder)
 	}
 	if h := c.Handover; h != nil {
 		// If an operator has forced an unhealthy candidate to lead, it must not
@@ -174,7 +175,7 @@ func (f *recordApplier) recordTermStart() {
 // than the policy allows.
 func (c *Component) isFlapping(g *Group, now time.Time) bool {
 	n := len(c.Terms) - g.Policy.Flapping - 1
-	return n >= 0 && now.Sub(c.Terms[n].time()) < time.Duration(g.Policy.Health.Window)
+	return n >= 0 && !c.IsJob() && now.Sub(c.Terms[n].time()) < time.Duration(g.Policy.Health.Window)
 }
 
 // termOrigin tells how the view has learned of a new term. It determines
@@ -263,6 +264,7 @@ func (f *recordApplier) closeTerm() {
 		c.mutableHandover().Successor = y
 	}
 	if holder := f.group.Candidates[t.Candidate]; holder != nil {
+		f.noteDrained(holder, y)
 		f.changeHolder(holder, func() bool { return holder.holdDownAfterYield(t, f.record.Sequence, f.view.time) })
 	}
 }
@@ -316,6 +318,9 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 
 	if !t.Confirmed && t.Began == 0 && t.Stopped == 0 {
 		f.beginWork(c, f.occurredAt)
+	}
+	if !t.Confirmed {
+		f.beginRun(c)
 	}
 	t.markConfirmed(f.record.Sequence)
 	if c.Handover != nil {

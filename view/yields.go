@@ -65,6 +65,9 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 		return
 	}
 
+	if successor = d.answeringSuccessor(successor, order); successor == "" {
+		return
+	}
 	if d.group.Policy.Election != policy.Managed || d.isAliveWithOldWorkStopped(d.group.Candidates[successor]) {
 		d.orderYield(successor, order.Reason, order.Sequence)
 	}
@@ -281,11 +284,11 @@ func (d *decider) updateYieldIgnoredAlert() {
 	}
 
 	p := &d.group.Policy
-	within := p.Lease.ReleaseWithin + p.ConfirmWithin
+	within := p.ConfirmWithin
 	if p.Election == policy.Managed {
-		within = p.Lease.ReleaseWithin + max(p.Lease.Duration, d.group.LongestLease)
+		within = max(p.Lease.Duration, d.group.LongestLease)
 	}
-	if !d.deadlinePassed(t.Yield.Since.Add(time.Duration(within))) {
+	if !d.deadlinePassed(t.Yield.Since.Add(d.group.ReleaseWithin(t) + time.Duration(within))) {
 		d.clearAlert(alertYieldIgnored, "the leader has got a new order", t.Yield.Sequence)
 		return
 	}

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -20,6 +22,7 @@ import (
 // each component that the candidate leads. It keeps no state, so it can simply be repeated.
 type drainCommand struct {
 	operatorCommand // has the flags that all steps share
+	host            string
 	pending         []api.PendingOrder
 	steps           []drainStep
 	failure         error // that of the first step which is not done
@@ -27,27 +30,31 @@ type drainCommand struct {
 
 // drainStep is one order of a drain, with its outcome.
 type drainStep struct {
-	Kind     string       `json:"kind"`
-	About    string       `json:"about"`
-	Verdict  view.Verdict `json:"verdict,omitzero"` // missing after an error
-	Next     string       `json:"next,omitzero"`    // the new leader
-	Sequence uint64       `json:"sequence,omitzero"`
-	Reason   string       `json:"reason,omitzero"`
+	Kind      string       `json:"kind"`
+	About     string       `json:"about"`
+	Candidate string       `json:"candidate,omitzero"` // of exclude and include
+	Verdict   view.Verdict `json:"verdict,omitzero"`   // missing after an error
+	Next      string       `json:"next,omitzero"`      // the new leader
+	Sequence  uint64       `json:"sequence,omitzero"`
+	Reason    string       `json:"reason,omitzero"`
 }
 
 func newDrain(r *remote) *cobra.Command {
 	d := &drainCommand{operatorCommand: operatorCommand{remote: r, kind: "drain"}}
-	c := d.newCommand(1, "drain CANDIDATE --reason TEXT", "Exclude a candidate, and move all that it leads",
+	c := d.newCommand(1, "drain CANDIDATE|--host NAME --reason TEXT", "Exclude a candidate or a host, and move all that it leads",
 		"Exclude a candidate in each group that has it, and transfer each component that it leads. The steps go to standard "+
-			"error, and --timeout limits each. The exit code is 0 only if it leads nothing in the end. After an approval or "+
+			"error, and --timeout limits each, beyond the time that the leader needs to stop. "+
+			"The exit code is 0 only if it leads nothing in the end. After an approval or "+
 			"a failure, repeat the command. `journald include` undoes the exclusion.",
 		"  journald drain jm-2 --reason \"kernel update\" --dry-run\n"+
+			"  journald drain --host node-7 --reason \"kernel update\"\n"+
 			"  journald drain jm-2 --reason \"kernel update\" --group flink-prod --for 2h")
 	c.Flags().StringVar(&d.group, "group", "", "only in this group")
 	c.Flags().Lookup("id").Hidden = true
 	d.addUntilFlags(c)
 	c.ValidArgsFunction = cobra.NoFileCompletions
-	c.RunE = func(c *cobra.Command, args []string) error { return d.drain(c.Context(), args[0]) }
+	addHostFlag(c, &d.host)
+	c.RunE = func(c *cobra.Command, args []string) error { return d.drain(c.Context(), strings.Join(args, "")) }
 	return c
 }
 
@@ -57,7 +64,7 @@ func (d *drainCommand) drain(ctx context.Context, candidate string) error {
 		return err
 	}
 	if d.id != "" {
-		return usageError(errors.New("a drain can be repeated without --id"))
+		return usageError(fmt.Errorf("this %s can be repeated without --id", d.kind))
 	}
 	groups, err := d.groupsOf(ctx, candidate)
 	if err != nil {
@@ -70,72 +77,126 @@ func (d *drainCommand) drain(ctx context.Context, candidate string) error {
 	d.pending = approvals.Approvals
 
 	for i := 0; i < len(groups) && err == nil; i++ {
-		err = d.drainGroup(ctx, &groups[i], candidate)
+		if d.kind == "include" {
+			d.includeGroup(ctx, &groups[i])
+		} else {
+			err = d.drainGroup(ctx, &groups[i], candidate)
+		}
 	}
+	if err = cmp.Or(err, d.failure, d.printSteps(out)); err != nil || d.dryRun || d.kind == "include" {
+		return err
+	}
+	return d.confirmDrained(ctx, candidate)
+}
+
+func (d *drainCommand) printSteps(out *printer) error {
 	about := func(s *drainStep) string { return s.About }
-	printErr := out.print(newListing(d.steps, []column[drainStep]{
+	err := out.print(newListing(d.steps, []column[drainStep]{
 		{header: "ORDER", cell: func(s *drainStep) string { return s.Kind }},
 		{header: "ABOUT", cell: about},
 		{header: "VERDICT", cell: func(s *drainStep) string { return cmp.Or(string(s.Verdict), "failed") }},
 		{header: "NEXT", cell: func(s *drainStep) string { return orDash(s.Next) }},
 		{header: "SEQUENCE", cell: func(s *drainStep) string { return epochText(s.Sequence) }},
 		{header: "REASON", cell: func(s *drainStep) string { return orDash(s.Reason) }},
+		{header: "CANDIDATE", wide: d.host == "", cell: func(s *drainStep) string { return orDash(s.Candidate) }},
 	}, about))
 	if d.dryRun {
 		fmt.Fprintln(d.err, "Nothing was stored.")
 	}
-	if err = cmp.Or(err, d.failure, printErr); err != nil || d.dryRun {
-		return err
-	}
-	return d.confirmDrained(ctx, candidate)
+	return err
 }
 
-// groupsOf returns the groups that have a candidate, with only that one and the components that it leads.
+// groupsOf returns the groups that have the candidate, or one on the host, with only those and the components that they lead.
 func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []api.GroupRow, err error) {
 	groups, err := (&getCommand{remote: d.remote}).groups(ctx, d.group)
-	var others []string
+	var names, hosts []string
 	for _, g := range groups {
+		isChosen := map[string]bool{cmp.Or(d.host, candidate): true} // a leader need not have joined
 		g.Candidates = slices.DeleteFunc(g.Candidates, func(k api.CandidateRow) bool {
-			others = append(others, k.Name)
-			return k.Name != candidate
+			names, hosts = append(names, k.Name), append(hosts, hostOf(&k))
+			isChosen[k.Name] = k.Name == candidate || d.isOnHost(&k)
+			return !isChosen[k.Name]
 		})
-		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return c.Candidate != candidate || c.Epoch == 0 })
+		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return !isChosen[c.Candidate] || c.Epoch == 0 })
 		if len(g.Candidates)+len(g.Components) > 0 {
 			found = append(found, g)
 		}
 	}
-	if err == nil && found == nil {
-		err = negativeAnswer(fmt.Errorf("there is no candidate %q; `journald get candidates` lists all%s",
-			candidate, nearest.Question(nearest.Typo(candidate, others))))
+	switch {
+	case err != nil || found != nil:
+		return found, err
+	case d.host != "":
+		err = fmt.Errorf("no candidate has reported the host %q; a pod needs NODE_NAME for that%s",
+			d.host, nearest.Question(nearest.Typo(d.host, hosts)))
+	case slices.Contains(hosts, candidate):
+		err = fmt.Errorf("there is no candidate %q, but a host of that name: use --host", candidate)
+	default:
+		err = fmt.Errorf("there is no candidate %q; `journald get candidates` lists all%s",
+			candidate, nearest.Question(nearest.Typo(candidate, names)))
 	}
-	return found, err
+	return nil, negativeAnswer(err)
 }
 
 // drainGroup goes on after a transfer that fails. It returns only errors that end the drain.
 func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidate string) error {
-	if isExcluded := len(g.Candidates) > 0 && g.Candidates[0].Excluded; isExcluded {
-		d.steps = append(d.steps, drainStep{Kind: "exclude", About: g.Name, Verdict: view.Duplicate, Reason: "its exclusion stays as it is"})
-	} else if !d.order(ctx, "exclude", g.Name, candidate) && !d.dryRun {
+	if len(g.Candidates) == 0 {
+		g.Candidates = []api.CandidateRow{{Name: cmp.Or(d.host, candidate)}}
+	}
+	areExcluded := true
+	for i := range g.Candidates {
+		areExcluded = d.exclude(ctx, g.Name, &g.Candidates[i]) && areExcluded
+	}
+	if !areExcluded && !d.dryRun {
 		return context.Cause(ctx) // it could be elected again at once
 	}
-	if !d.dryRun {
-		fmt.Fprintf(d.err, "%s is excluded in %s\n", printable(candidate), g.Name)
-	}
 	for i := range g.Components {
-		var now api.Component // it may have moved along with another one
-		if err := d.get(ctx, componentPath(g.Name, g.Components[i].Component), &now); err != nil {
+		if err := d.move(ctx, &g.Components[i]); err != nil {
 			return err
-		}
-		if now.Term != nil && now.Term.Candidate == candidate {
-			d.order(ctx, "transfer", g.Name+"/"+now.Name)
 		}
 	}
 	return nil
 }
 
+func (d *drainCommand) exclude(ctx context.Context, group string, k *api.CandidateRow) bool {
+	if k.Excluded {
+		const reason = "its exclusion stays as it is"
+		d.steps = append(d.steps, drainStep{Kind: "exclude", About: group, Candidate: k.Name, Verdict: view.Duplicate, Reason: reason})
+	} else if !d.order(ctx, "exclude", group, k.Name) {
+		return false
+	}
+	if !d.dryRun {
+		fmt.Fprintf(d.err, "%s is excluded in %s\n", printable(k.Name), group)
+	}
+	return true
+}
+
+// move transfers a component, unless it has moved along with another one. If its leader is stopping already, it waits for that.
+func (d *drainCommand) move(ctx context.Context, was *api.ComponentRow) error {
+	name := was.Group + "/" + was.Component
+	for began, isFirst := time.Now(), true; ; isFirst = false {
+		var now api.Component
+		if err := d.get(ctx, componentPath(was.Group, was.Component), &now); err != nil {
+			return err
+		}
+		isIgnored := slices.ContainsFunc(now.Alerts, func(a view.Alert) bool { return a.Name == "YieldIgnored" })
+		switch {
+		case now.Term == nil || now.Term.Candidate != was.Candidate:
+			return nil
+		case now.Term.Yield == nil || isIgnored || d.dryRun || time.Since(began) > d.timeout+timeToStop(&now):
+			d.order(ctx, "transfer", name)
+			return nil
+		case isFirst:
+			fmt.Fprintf(d.err, "%s is stopping its work for %s\n", printable(was.Candidate), name)
+		}
+		if !sleep.For(ctx, 250*time.Millisecond) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
 // order gives one order, with the arguments of its own command, and reports whether it is done.
 func (d *drainCommand) order(ctx context.Context, kind string, args ...string) bool {
-	step := drainStep{Kind: kind, About: args[0]}
+	step := drainStep{Kind: kind, About: args[0], Candidate: strings.Join(args[1:], "")}
 	err := d.send(ctx, &step, args)
 	switch {
 	case err != nil:
@@ -145,7 +206,7 @@ func (d *drainCommand) order(ctx context.Context, kind string, args ...string) b
 		err = negativeAnswer(fmt.Errorf("the %s of %s would be refused", kind, step.About))
 	case step.Verdict == view.PendingApproval && !d.dryRun:
 		fmt.Fprintf(d.err, "to approve the %s of %s: journald approve %d\n", kind, step.About, step.Sequence)
-		err = &exitError{code: exitConflict, err: errors.New("drain again after the approval")}
+		err = &exitError{code: exitConflict, err: errors.New(d.kind + " again after the approval")}
 	}
 	d.steps, d.failure = append(d.steps, step), cmp.Or(d.failure, err)
 	return err == nil
@@ -209,10 +270,13 @@ func (d *drainCommand) confirmDrained(ctx context.Context, candidate string) err
 		return err
 	}
 	for _, g := range groups {
+		if i := slices.IndexFunc(g.Candidates, func(k api.CandidateRow) bool { return k.Joined && !k.Excluded }); i >= 0 && d.host != "" {
+			return negativeAnswer(fmt.Errorf("%s has joined %s meanwhile; drain the host again", g.Candidates[i].Name, g.Name))
+		}
 		if len(g.Components) > 0 {
-			return negativeAnswer(fmt.Errorf("%s still leads %s/%s; drain it again", candidate, g.Name, g.Components[0].Component))
+			return negativeAnswer(fmt.Errorf("%s still leads %s/%s; drain it again", g.Components[0].Candidate, g.Name, g.Components[0].Component))
 		}
 	}
-	fmt.Fprintln(d.err, printable(candidate)+" is excluded and leads nothing.")
+	fmt.Fprintln(d.err, printable(cmp.Or(d.host, candidate))+" is excluded and leads nothing.")
 	return nil
 }

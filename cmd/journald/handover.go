@@ -56,7 +56,12 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 			p.printRecord)
 	})
 
+	o.stopTime = timeToStop(&before)
 	result, err := o.send(ctx, path, body, "done")
+	// One request waits for maxWait at most, and its repetition continues the wait.
+	for left := o.timeout + o.stopTime - maxWait; left > 0 && exitCode(ctx, err) == exitTimeout; left -= maxWait {
+		result, err = o.send(ctx, path, body, "done")
+	}
 	stopWatch()
 	watcher.Wait()
 	if err != nil && ctx.Err() != nil {
@@ -65,6 +70,16 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 
 	p.printMissed(ctx)
 	return result, err
+}
+
+// timeToStop returns the time that the leader has announced for its stop, or 0.
+func timeToStop(c *api.Component) time.Duration {
+	for i := range c.Candidates {
+		if c.Candidates[i].Name == holderOf(c) {
+			return time.Duration(c.Candidates[i].StopWithin)
+		}
+	}
+	return 0
 }
 
 func holderOf(c *api.Component) string {

@@ -56,6 +56,10 @@ func run() int {
 		environ: os.Environ(),
 		hangups: hangups,
 		isMain:  true,
+		takeSignals: func() context.CancelCauseFunc {
+			signal.Stop(signals)
+			return cancel
+		},
 	}
 	return p.execute(ctx, os.Args[1:])
 }

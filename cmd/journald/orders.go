@@ -51,6 +51,8 @@ type operatorCommand struct {
 	force bool
 	wait  bool
 	at    whenFlag // makes it a schedule
+
+	stopTime time.Duration // that the leader has announced, by which --wait outlasts --timeout
 }
 
 func newExclude(r *remote) *cobra.Command {
@@ -67,10 +69,10 @@ func newExclude(r *remote) *cobra.Command {
 
 func newInclude(r *remote) *cobra.Command {
 	o := &operatorCommand{remote: r, kind: "include"}
-	return o.newCommand(2, "include GROUP CANDIDATE --reason TEXT",
+	return o.addIncludeHost(o.newCommand(2, "include GROUP CANDIDATE|--host NAME --reason TEXT",
 		"Include an excluded candidate again",
-		"Include an excluded candidate in elections again.",
-		"  journald include flink-prod jm-2 --reason \"kernel updated\"")
+		"Include an excluded candidate in elections again, or all those of a host.",
+		"  journald include flink-prod jm-2 --reason \"kernel updated\"\n  journald include --host node-7 --reason \"kernel updated\""))
 }
 
 func newPause(r *remote) *cobra.Command {
@@ -345,7 +347,7 @@ func (o *operatorCommand) send(
 	ctx context.Context, path string, body []byte, wait string,
 ) (*api.Order, error) {
 	var result api.Order
-	query := url.Values{"wait": {wait}, "timeout": {min(o.timeout, maxWait).String()}}
+	query := url.Values{"wait": {wait}, "timeout": {min(o.timeout+o.stopTime, maxWait).String()}}
 	err := o.post(ctx, path+"?"+query.Encode(), body, &result)
 	p, isProblem := errors.AsType[*problem](err)
 	switch code := exitCode(ctx, err); {
@@ -440,7 +442,7 @@ func (o *operatorCommand) untilHint() string {
 }
 
 func (o *operatorCommand) post(ctx context.Context, path string, body []byte, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, o.timeout+responseGrace)
+	ctx, cancel := context.WithTimeout(ctx, o.timeout+o.stopTime+responseGrace)
 	defer cancel()
 	response, err := o.do(ctx, http.MethodPost, path, "application/json", body)
 	if err != nil {

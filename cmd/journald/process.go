@@ -30,6 +30,9 @@ type process struct {
 	hangups  chan os.Signal
 	isMain   bool // it has the Go runtime to itself, unlike a command in a test
 
+	// takeSignals leaves SIGINT and SIGTERM to the caller, who ends the command's context with the result. It needs isMain.
+	takeSignals func() context.CancelCauseFunc
+
 	// sealInterval is the longest time until a new record is covered by a
 	// signed checkpoint. If zero, it is one minute.
 	sealInterval time.Duration

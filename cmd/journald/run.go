@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	terminal "golang.org/x/term"
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
@@ -41,11 +43,18 @@ type runCommand struct {
 	checkEvery, grace     time.Duration
 	lease, kubeconfig     string
 	leaseDuration         time.Duration
+	oncePer, wait         time.Duration
+	isJob                 bool // the command runs at most once
+	killMode              string
+	stopSignal            syscall.Signal // 0 without the flag
 
-	logger  *slog.Logger
-	end     context.CancelCauseFunc
-	holding atomic.Pointer[holding]
-	exit    atomic.Pointer[commandExit] // of the command with which the run ends
+	logger     *slog.Logger
+	end        context.CancelCauseFunc
+	cause      func() error // of the end, or nil
+	turn       turn
+	jobOutcome atomic.Pointer[errtext.Outcome]
+	holding    atomic.Pointer[holding]
+	exit       atomic.Pointer[commandExit] // of the command with which the run ends
 }
 
 // holding is a period in which this process leads.
@@ -75,12 +84,13 @@ func newRun(r *remote) *cobra.Command {
 			"with its children, before the next one starts. It gets the terminal, signals, and a fencing token in JOURNALD_EPOCH. " +
 			"When it ends by itself, run exits with its code.",
 		Example: "  journald run shop/beat -- celery -A shop beat\n" +
+			"  journald run shop/backup --once-per 1h -- backup.sh\n" +
 			"  journald run shop/cron --listen 127.0.0.1:4040\n" +
 			"  journald run shop/leases/beat --lease beat -- celery -A shop beat",
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := o.parse(args, c.ArgsLenAtDash()); err != nil {
+			if err := cmp.Or(o.parse(args, c.ArgsLenAtDash()), o.checkFlags(c.Flags())); err != nil {
 				return usageError(err)
 			}
 			if o.lease != "" {
@@ -89,18 +99,63 @@ func newRun(r *remote) *cobra.Command {
 			return o.run(c.Context())
 		},
 	}
-	flags := c.Flags()
+	o.addFlags(c.Flags())
+	return c
+}
+
+func (o *runCommand) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&o.name, "name", "", "name of the candidate (default COMPONENT@HOST; in a pod its name)")
 	flags.StringVar(&o.address, "address", "", "address that clients are shown (default the host's name)")
 	flags.IntVar(&o.priority, "priority", 0, "the highest is elected first")
 	flags.StringArrayVar(&o.checks, "check", nil, "health check of this host: a `URL` or a shell command; can be repeated")
 	addDurationFlag(flags, &o.checkEvery, "check-every", 10*time.Second, "period and time limit of the checks")
-	addDurationFlag(flags, &o.grace, "grace", 10*time.Second, "time from SIGTERM to SIGKILL, as far as the lease allows")
+	addDurationFlag(flags, &o.grace, "grace", 10*time.Second, "time from the stop signal to SIGKILL, as far as the lease allows")
+	flags.StringVar(&o.killMode, "kill-mode", killAll, "who gets the stop signal: "+killAll+" for all processes, or mixed for the command first")
+	flags.Func("stop-signal", "the `SIGNAL` that asks the command to stop (default TERM)", func(text string) (err error) {
+		o.stopSignal, err = job.ParseSignal(text)
+		return err
+	})
+	addDurationFlag(flags, &o.oncePer, "once-per", 0, "skip the command if some host has started it in this period, such as 1h")
+	addDurationFlag(flags, &o.wait, "wait", 0, "longest wait for the lock; 0 skips if it is held (default the period, or no limit)")
 	flags.StringVar(&o.listen, "listen", "", "answer GET /leader and GET / on `ADDRESS`")
 	flags.StringVar(&o.lease, "lease", "", "use the Kubernetes Lease `NAME` as the lock, in place of journald")
 	addDurationFlag(flags, &o.leaseDuration, "lease-duration", 15*time.Second, "duration of that Lease")
 	flags.StringVar(&o.kubeconfig, "kubeconfig", "", "`FILE` with the cluster and namespace of --lease (default the pod's)")
-	return c
+}
+
+// The values of --kill-mode are those of systemd.
+const killAll, killMixed = "control-group", "mixed"
+
+func (o *runCommand) checkFlags(flags *pflag.FlagSet) error {
+	if o.isJob = flags.Changed("once-per") || flags.Changed("wait"); !flags.Changed("wait") {
+		o.wait = max(o.oncePer, o.timeout)
+	}
+	switch {
+	case o.killMode != killAll && o.killMode != killMixed:
+		return fmt.Errorf("--kill-mode %q is neither %s nor %s", o.killMode, killAll, killMixed)
+	case flags.Changed("once-per") && o.oncePer < time.Second:
+		return fmt.Errorf("--once-per %s is less than a second", o.oncePer)
+	case o.wait < 0:
+		return fmt.Errorf("--wait %s is negative", o.wait)
+	case o.isJob && len(o.command) == 0:
+		return errors.New("--once-per and --wait need a command")
+	case o.oncePer != 0 && o.lease != "":
+		return errors.New("--once-per goes by journald's clock and records, so it excludes --lease")
+	case o.lease == "" && (flags.Changed("lease-duration") || flags.Changed("kubeconfig")):
+		fmt.Fprintln(o.err, "journald: --lease-duration and --kubeconfig have no effect without --lease; the group's policy has lease.duration")
+	}
+	return nil
+}
+
+// stopWithin leaves time to kill the command after its grace, and to report that.
+func (o *runCommand) stopWithin() time.Duration { return o.grace + 5*time.Second }
+
+// logLevel keeps a job quiet, since cron mails whatever it prints.
+func (o *runCommand) logLevel() string {
+	if o.isJob && !terminal.IsTerminal(int(os.Stderr.Fd())) { //nolint:gosec // a descriptor fits
+		return "warn"
+	}
+	return "info"
 }
 
 // parse checks the command line, and fills in the defaults. dash is the number of arguments before --.
@@ -118,27 +173,28 @@ func (o *runCommand) parse(args []string, dash int) (err error) {
 		return err
 	}
 	if len(o.command) > 0 { // a standby must not find this out when it is needed
-		if _, err := exec.LookPath(o.command[0]); errors.Is(err, fs.ErrPermission) {
-			return &exitError{code: exitCannotRun, err: err}
-		} else if err != nil {
+		if err := job.Check(o.command[0]); errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound) {
 			return &exitError{code: exitNotFound, err: err}
+		} else if err != nil {
+			return &exitError{code: exitCannotRun, err: err}
 		}
 	}
 
 	host, err := os.Hostname()
 	if o.lease != "" || o.env("KUBERNETES_SERVICE_HOST") != "" {
-		o.name = cmp.Or(o.name, host) // its token and its Service know a pod by this name
+		o.name = cmp.Or(o.name, o.env("POD_NAME"), host) // its token and its Service know a pod by this name
 	}
 	o.name, o.address = cmp.Or(o.name, o.component+"@"+host), cmp.Or(o.address, host)
 	return err
 }
 
 func (o *runCommand) run(ctx context.Context) error {
-	o.logger = o.newLogger(config.Log{Level: "info"}, new(slog.LevelVar))
+	o.logger = o.newLogger(config.Log{Level: o.logLevel()}, new(slog.LevelVar))
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	ctx, o.end = context.WithCancelCause(ctx)
 	defer o.end(nil)
+	o.cause = func() error { return context.Cause(ctx) }
 
 	e, err := o.newElection()
 	if err != nil {
@@ -153,8 +209,11 @@ func (o *runCommand) run(ctx context.Context) error {
 	}
 	signals := make(chan os.Signal, 8)
 	if o.isMain {
-		job.Notify(signals)
+		o.routeSignals(ctx, signals)
 		tasks.Go(func() { job.ReapOrphans(ctx) })
+	}
+	if o.isJob {
+		tasks.Go(func() { o.limitWait(ctx) })
 	}
 
 	o.logger.Info("standing by", "group", o.group, "component", o.component, "candidate", o.name)
@@ -162,12 +221,16 @@ func (o *runCommand) run(ctx context.Context) error {
 	if exit := o.exit.Load(); err == nil && exit != nil {
 		return errors.Join(*exit, errReported)
 	}
-	return cmp.Or(err, context.Cause(ctx))
+	if err = cmp.Or(err, o.cause()); errors.Is(err, errSkipped) {
+		o.logger.Info("the command is not run", "reason", err)
+		return nil
+	}
+	return err
 }
 
 // lead does the work of one term, and returns when all of it has stopped.
 func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os.Signal) error {
-	if err := cmp.Or(context.Cause(ctx), context.Cause(term)); err != nil {
+	if err := cmp.Or(context.Cause(term), o.startTurn()); err != nil {
 		return err
 	}
 	o.holding.Store(h)
@@ -184,15 +247,15 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 		Command: o.command, Lease: h.lease, Grace: o.grace, Signals: signals,
 		Env: append(slices.Clone(o.environ), "JOURNALD_EPOCH="+strconv.FormatUint(h.epoch, 10),
 			"JOURNALD_GROUP="+o.group, "JOURNALD_COMPONENT="+o.component, "JOURNALD_CANDIDATE="+o.name),
-		StopSignal: func() syscall.Signal {
-			if errors.Is(context.Cause(ctx), errInterrupted) {
-				return syscall.SIGINT
-			}
-			return syscall.SIGTERM
-		},
+		IsMixed: o.killMode == killMixed, StopSignal: func() syscall.Signal { return o.signalForStop(ctx) },
 	}
 	exit, err := j.Run(term)
+	if exit.HasOrphans {
+		o.logger.Warn("the command has left processes behind, which were stopped; a daemon must stay in the foreground")
+	}
 	switch {
+	case o.isJob && (err == nil || errors.Is(err, job.ErrStopped)):
+		o.endJob(exit, cmp.Or(err, context.Cause(term)))
 	case errors.Is(err, job.ErrStopped):
 		return fmt.Errorf("%w: %w", err, candidate.ErrLeaseLost)
 	case err != nil:
@@ -205,6 +268,20 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 	}
 	<-term.Done() // a term that ended before the shutdown could be granted to this process again
 	return err
+}
+
+// endJob ends the run after the only term of a job. stop is why its command was told to stop, or nil.
+func (o *runCommand) endJob(exit job.Exit, stop error) {
+	outcome := errtext.Outcome("finished: its command " + exit.String())
+	if stop != nil {
+		o.logger.Warn("the command was stopped during its run", "cause", stop)
+		outcome = errtext.Failure(fmt.Errorf("its command was told to stop, and %s", exit))
+	} else if exit.Code != 0 {
+		outcome = errtext.Failure(fmt.Errorf("its command %s", exit))
+	}
+	o.jobOutcome.Store(&outcome)
+	o.exit.Store(new(commandExit(exit.Code)))
+	o.end(outcome)
 }
 
 // stopSignalWithin is how much later than its command this process may notice a signal to both, such as systemd's.

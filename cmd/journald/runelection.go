@@ -20,7 +20,6 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // leadFunc does the work of a term until its context ends.
@@ -67,10 +66,7 @@ func (o *runCommand) runCandidate(
 
 	cfg := candidate.Config{
 		Client: connection, Name: o.name, Components: []string{o.component}, Address: o.address, Priority: o.priority,
-		Elector: elector, AskManaged: elector == nil, StopWithin: o.grace + 5*time.Second, Logger: o.logger,
-	}
-	if elector == nil {
-		cfg.Client = &managedOnly{Client: connection, run: o}
+		Elector: elector, AskManaged: elector == nil, StopWithin: o.stopWithin(), Logger: o.logger,
 	}
 	callbacks := candidate.Callbacks{OnGranted: func(ctx context.Context, t *candidate.Term) error {
 		h, err := holdingOf(ctx, t)
@@ -83,7 +79,38 @@ func (o *runCommand) runCandidate(
 	if err = cmp.Or(err, cfg.Validate(callbacks)); err != nil {
 		return usageError(err)
 	}
-	return candidateExit(ctx, candidate.Run(ctx, cfg, callbacks))
+	other := &namesake{run: o, client: connection}
+	for ctx.Err() == nil {
+		cfg.Incarnation = uuid.NewString()
+		err = o.runIncarnation(ctx, cfg, callbacks, other)
+		if other.sparesStandby = errors.Is(err, candidate.ErrReplaced); err != nil && !other.sparesStandby {
+			return candidateExit(ctx, err)
+		}
+	}
+	return nil
+}
+
+// runIncarnation takes part until ctx ends, or a process of the same name is in its way.
+func (o *runCommand) runIncarnation(ctx context.Context, cfg candidate.Config, callbacks candidate.Callbacks, other *namesake) error {
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	inner, cancel := context.WithCancel(ctx)
+	defer cancel()
+	base := o.newClient(cfg.Client, cfg.Incarnation)
+	if cfg.Elector != nil {
+		waiting.Go(func() {
+			defer cancel()
+			_, _ = other.await(inner) // the candidate gets the same error, and logs it
+		})
+		cfg.Client = &leaseClient{runClient: base, mayJoin: inner, hasWon: cancel}
+		return candidate.Run(ctx, cfg, callbacks)
+	}
+	lapsed, err := other.await(ctx)
+	if err != nil && ctx.Err() == nil {
+		return err
+	}
+	cfg.Client = &managedClient{runClient: base, lapsed: lapsed, refuse: cancel}
+	return candidate.Run(inner, cfg, callbacks)
 }
 
 // whileReady reports the term as ready for load balancers, without holding up the work.
@@ -126,29 +153,6 @@ func (e *managedElection) leader(ctx context.Context) (name string, err error) {
 	return name, err
 }
 
-// managedOnly is a client that ends a run which would wait for ever, because
-// journald does not elect in its group.
-type managedOnly struct {
-	client.Client
-	run *runCommand
-}
-
-// Follow implements [client.Client]. A new group gets its policy just after the join.
-func (c *managedOnly) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
-	refusal := time.AfterFunc(time.Hour, func() {
-		c.run.end(usageError(fmt.Errorf("journald does not elect in the group %s: choose a new group, or set election: managed "+
-			"in its policy, which an older journald always needs", c.Group())))
-	})
-	refusal.Stop()
-	defer refusal.Stop()
-	return c.Client.Follow(ctx, name, func(s client.Standing) error {
-		if refusal.Stop(); s.Joined && s.Policy.Election != policy.Managed {
-			refusal.Reset(c.run.timeout)
-		}
-		return notify(s)
-	})
-}
-
 // leaseElection lets a Kubernetes Lease decide, and reports to journald if there is one.
 type leaseElection struct {
 	*runCommand
@@ -174,6 +178,7 @@ func (o *runCommand) newLeaseElection() (election, error) {
 	}
 	lock, err := leaselock.New(cluster, leaselock.Options{
 		Namespace: namespace, Name: o.lease, Identity: o.name + "_" + uuid.NewString(), Duration: o.leaseDuration, Logger: o.logger,
+		OnWait: func(holder string) { o.noteHolder(holder, o.leaseDuration) },
 	})
 	return &leaseElection{runCommand: o, lock: lock}, err
 }

@@ -253,6 +253,10 @@ type CandidateRow struct {
 	// it has not reported the end of its work.
 	StoppingComponents []string `json:"stopping,omitempty"`
 
+	Host       string          `json:"host,omitzero"`       // its label of that name
+	ExcludedOn string          `json:"excludedOn,omitzero"` // its host at the time of its exclusion
+	StopWithin policy.Duration `json:"stopWithin,omitzero"` // as in its join
+
 	ExcludedUntil time.Time `json:"excludedUntil,omitzero"` // zero if excluded indefinitely
 	HeldDown      bool      `json:"heldDown,omitzero"`      // it yielded before and can't be elected yet
 	HeldDownUntil time.Time `json:"heldDownUntil,omitzero"` // zero if there is no fixed end

@@ -23,7 +23,7 @@ const (
 // find it, or if an unhealthy leader can't be replaced. Other alerts are a Warning.
 func AlertSeverity(alert string) string {
 	switch alert {
-	case "NoLeader", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy":
+	case "NoLeader", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy", "RunFailed":
 		return Critical
 	}
 	return Warning

@@ -92,7 +92,7 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 	isOldTerm := term != nil && term.Epoch < tp.sequence
 	switch {
 	case tp.isPending(c):
-		return "the projector has not decided yet", nil
+		return "the projector has not decided yet, and the leader stays until a successor has sent a heartbeat", nil
 	case term == nil:
 		return "the former holder has released; the component has no holder yet", nil
 	case isOldTerm && term.Yield != nil:

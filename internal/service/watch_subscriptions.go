@@ -138,6 +138,7 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	}
 
 	// Notify the candidates that the record affects indirectly.
+	gs.notifyCalled(r, result)
 	if result.Component != nil {
 		gs.notifyHolders(result.Group, result.Component)
 	}
@@ -152,6 +153,18 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 	}
 }
 
+// notifyCalled notifies the candidates that a transfer has asked for a sign of life.
+func (gs *groupSubscribers) notifyCalled(r *journal.Record, result view.Result) {
+	if _, isTransfer := r.Event.Data.(*journal.Transfer); !isTransfer {
+		return
+	}
+	for name := range gs.subscribers {
+		if k := result.Group.Candidates[name]; k != nil && k.Called == r.Sequence {
+			gs.notify(name)
+		}
+	}
+}
+
 // trackBystanders remembers the candidates that a yield may have told to stand back.
 func (gs *groupSubscribers) trackBystanders(result view.Result) {
 	if result.Group.Policy.Election != policy.Managed && result.Verdict == view.Applied && result.Component.Term.Yield.Ordered {
@@ -161,15 +174,15 @@ func (gs *groupSubscribers) trackBystanders(result view.Result) {
 	}
 }
 
-// trackYield remembers a candidate that has yielded, was told to yield, or may
-// have to stand back.
+// trackYield remembers a candidate that has yielded, was told to yield, may
+// have to stand back, or waits for a job.
 func (gs *groupSubscribers) trackYield(g *view.Group, candidate string) {
 	if gs.subscribers[candidate] == nil {
 		return
 	}
 	state := g.Candidates[candidate]
 	isHeldDown := state != nil && state.HeldDown != nil // after an earlier yield
-	if g.IsYielding(candidate) || isHeldDown || (state != nil && g.MayHaveToStandBack(state)) {
+	if g.IsYielding(candidate) || isHeldDown || (state != nil && (state.Tick != nil || g.MayHaveToStandBack(state))) {
 		gs.yieldedCandidates[candidate] = true
 	}
 }

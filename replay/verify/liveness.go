@@ -42,7 +42,10 @@ func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event)
 
 		// Leases matter only for components that journald elects itself.
 		if c == nil || g.Policy.Election != policy.Managed {
-			yield(view.Liveness{})
+			// A transfer passes over a better candidate that has not answered.
+			if d, ok := e.Data.(*journal.Yield); yield(view.Liveness{}) && ok {
+				yield(view.Liveness{HeardSince: func(h view.Holder, _ uint64) bool { return h.Candidate == d.To }})
+			}
 			return
 		}
 

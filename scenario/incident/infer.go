@@ -373,7 +373,7 @@ func (inf *faultInference) inferFromExpiry(i int, r *journal.Record, g *view.Gro
 	}
 
 	lease := time.Duration(g.Policy.Lease.Duration)
-	releaseWithin := time.Duration(g.Policy.Lease.ReleaseWithin)
+	releaseWithin := g.ReleaseWithin(c.Term)
 	if yield := c.Term.Yield; yield != nil && !r.Time.Before(yield.Since.Add(releaseWithin+lease)) {
 		return
 	}

@@ -12,12 +12,12 @@ steps:
   - advance: 2s
   - leave: {candidate: a, incarnation: 2, reason: "failed: exit code 3"}
   - advance: 7s
-  - expect: {alerts: []}
+  - expect: {alerts: [CandidateFailing]}
   - advance: 1s
-  - expect: {alerts: [NoLeader]}
+  - expect: {alerts: [CandidateFailing, NoLeader]}
   - join: {candidate: a, incarnation: 3, components: [web]}
   - confirm: {component: web, session: S3, address: "http://web"}
   - advance: 9s
-  - expect: {alerts: [NoLeader]}
+  - expect: {alerts: [CandidateFailing, NoLeader]}
   - advance: 1s
-  - expect: {alerts: []}
+  - expect: {alerts: [CandidateFailing]}

@@ -12,4 +12,5 @@ steps:
   - expect:    {verdict: applied}
   - advance:   16s
   - projector: restart
+  - advance:   5s
   - expect:    {view: {a: {candidate: k1, yield: {to: k2}}}}

@@ -39,6 +39,29 @@ type Candidate struct {
 	// StandBack has the components of an external election for which the
 	// candidate must not contend, each with the operator's order as its reason.
 	StandBack map[string]string `json:"standBack,omitempty"`
+
+	// Called rises when a transfer waits for a heartbeat of the candidate.
+	Called uint64 `json:"called,omitzero"`
+	// Job is set if the candidate has joined as a job. It is about its first component.
+	Job *Job `json:"job,omitzero"`
+}
+
+// Job tells a candidate whether it is worth waiting for a run.
+type Job struct {
+	Running string `json:"running,omitzero"` // the candidate that runs the job now
+	Skip    string `json:"skip,omitzero"`    // why this one will not be elected
+}
+
+func jobOf(g *view.Group, k *view.Candidate) *Job {
+	if k.Tick == nil || k.Joined == 0 {
+		return nil
+	}
+	c := g.Components[k.Components[0]]
+	job := &Job{Skip: c.SkipReason(k)}
+	if t := c.Term; t != nil && t.Confirmed && t.StoppedAt().IsZero() {
+		job.Running = t.Candidate
+	}
+	return job
 }
 
 // Term is an open term of the candidate.
@@ -90,6 +113,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 	if k := g.Candidates[candidate]; k != nil {
 		s.Incarnation = k.Incarnation
 		s.Joined = k.Joined != 0
+		s.Called, s.Job = k.Called, jobOf(g, k)
 		s.Health = cmp.Or(k.Rank, unknown)
 		if g.Policy.Election != policy.Managed && !g.IsChosen(k) {
 			s.Covered, s.StandBack = coveredComponents(g, k), standBackReasons(g, k)

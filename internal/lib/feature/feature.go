@@ -49,4 +49,7 @@ const (
 
 	Failures         Feature = 6 // rules Failure, CrashLoop and Regrant, and NoLeader counts all downtime
 	ElectionConflict Feature = 6 // rule ElectionConflict, and a refused candidate leaves no election behind
+	Jobs             Feature = 6 // rules Job, OncePer, RunFailed and Namesake
+	FailingTerms     Feature = 6 // rules FailingTerms and CandidateFailing, and Balance waits after a leave
+	SafeTransfers    Feature = 6 // rules SignOfLife and Fallback, and a candidate's own time to stop
 )

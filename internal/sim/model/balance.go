@@ -20,7 +20,7 @@ func (m *Model) load(k *candidate) (n int) {
 // moveDue returns the candidate to which a component must move for balance, or nil.
 func (m *Model) moveDue(c *component) *candidate {
 	next := m.lighterCandidate(c)
-	if next == nil {
+	if next == nil || !m.hasElapsed(m.lastLeaveAt, m.policy.Health.HoldDown) {
 		return nil
 	}
 	load := m.load(m.candidate(c.term.Candidate))
@@ -57,7 +57,7 @@ func (m *Model) lighterCandidate(c *component) *candidate {
 	}
 	holder := m.candidate(t.Candidate)
 	others := slices.DeleteFunc(m.aliveCandidates(m.successors(c, &transfer{})), func(k *candidate) bool {
-		return k.priority < holder.priority || m.load(k)+2 > m.load(holder) || m.isYielding(k)
+		return k.priority < holder.priority || m.load(k)+2 > m.load(holder) || m.isYielding(k) || m.isStruckOut(k)
 	})
 	if len(others) == 0 || !m.isAlive(holder) || m.isFailing(holder) {
 		return nil

@@ -31,6 +31,8 @@ type candidate struct {
 	silentSince          time.Time // zero unless it has stopped reporting
 	usedAt               time.Time
 	heldDown             *holdDown
+	strikes              strikes
+	stopWithin           policy.Duration
 	replacedIncarnations map[string]bool // older incarnations
 }
 
@@ -147,7 +149,7 @@ func (m *Model) join(d *journal.Join) string {
 		}
 	}
 	k.components = d.Components
-	k.priority = d.Priority
+	k.priority, k.stopWithin = d.Priority, d.StopWithin
 	for _, name := range d.Components {
 		m.component(name)
 	}
@@ -186,6 +188,9 @@ func (m *Model) leave(d *journal.Leave) string {
 
 	k.joinSequence = 0
 	k.hasLeft = true
+	if !journal.IsFailure(d.Reason) && m.policy.Balance == policy.Even {
+		m.lastLeaveAt = m.now
+	}
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
@@ -348,6 +353,10 @@ func (m *Model) isOnlySuccessor(c *component, k *candidate) bool {
 func (m *Model) isFit(c *component, k *candidate, ordered bool) bool {
 	healthy := k.isHealthy() || (ordered && len(k.checks) == 0)
 	if !healthy || k.excluded || !k.silentSince.IsZero() {
+		return false
+	}
+	isCommonFault := c.term != nil && len(k.components) > 1 && m.keepsFailing(m.candidate(c.term.Candidate), k.strikes.at)
+	if m.isStruckOut(k) && !isCommonFault {
 		return false
 	}
 	if m.isHeldDown(k) && !m.isOnlySuccessor(c, k) {

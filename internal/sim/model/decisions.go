@@ -41,7 +41,8 @@ func (m *Model) groupDecisions() (due []string) {
 			due = append(due, "stale "+name)
 		}
 	}
-	return append(due, alertChanges(m.alerts, map[string]bool{"ObserversSilent": m.allSilent()})...)
+	want := map[string]bool{"ObserversSilent": m.allSilent(), "CandidateFailing": m.needsCandidateFailingAlert()}
+	return append(due, alertChanges(m.alerts, want)...)
 }
 
 // termDecisions returns the grants, yields and revokes that are due.
@@ -117,7 +118,7 @@ func (m *Model) revokeReason(c *component) string {
 func (m *Model) yieldDue(c *component) (to string, due bool) {
 	t := c.term
 	if order := m.pendingTransfer(c); order != nil {
-		if successors := m.aliveCandidates(m.successors(c, order)); len(successors) > 0 {
+		if successors := m.answering(m.aliveCandidates(m.successors(c, order)), order); len(successors) > 0 {
 			return successors[0].name, true
 		}
 		if order.force && m.isAlive(m.candidate(order.to)) {
@@ -204,7 +205,7 @@ func (m *Model) needsYieldIgnoredAlert(c *component) bool {
 	// If the lease expires at this very moment, journald may still raise
 	// YieldIgnored before it notices the expiry.
 	expired := m.hasLeaseExpired(t) && (c.alerts["YieldIgnored"] != 0 || m.leaseEnd(t).Before(m.now))
-	return !expired && m.hasTimedOut(t.yield.at, m.policy.Lease.ReleaseWithin+grace)
+	return !expired && m.hasTimedOut(t.yield.at, m.releaseWithin(t)+grace)
 }
 
 // alertChanges returns the decisions that turn the active alerts into the wanted

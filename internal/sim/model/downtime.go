@@ -58,6 +58,9 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released && !c.loss.isFailure)
 		if !t.released && !c.loss.isOrderly {
 			m.addFailure(c, failure{term: t})
+			if !t.workingSince.IsZero() && d.Lease.Renewed.Sub(t.workingSince) < m.settleTime() {
+				m.strike(t)
+			}
 		}
 	case c.loss.isFailure, c.loss.isLost && t.released:
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before

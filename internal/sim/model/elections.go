@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/leadership-journal/journald/policy"
 )
 
 // Tick advances the model's clock, and ends the leases that have run out.
@@ -70,10 +72,14 @@ func (m *Model) hasLeaseExpired(t *term) bool {
 // failing leader does.
 func (m *Model) isReleaseOverdue(t *term) bool {
 	y := t.yield
-	if y == nil || t.released || !m.hasElapsed(y.at, m.policy.Lease.ReleaseWithin) {
+	if y == nil || t.released || !m.hasElapsed(y.at, m.releaseWithin(t)) {
 		return false
 	}
 	return y.transfer == nil || y.transfer.force || m.isFailing(m.candidate(t.Candidate))
+}
+
+func (m *Model) releaseWithin(t *term) policy.Duration {
+	return max(m.policy.Lease.ReleaseWithin, m.candidate(t.Candidate).stopWithin)
 }
 
 // isAlive reports whether a candidate's heartbeat is not overdue.
@@ -144,6 +150,16 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 		}
 		eligible = append(eligible, k)
 	}
+	return m.best(c, eligible, old, afterTimeout)
+}
+
+// best ranks the eligible candidates.
+func (m *Model) best(c *component, eligible []*candidate, old *term, afterTimeout bool) *candidate {
+	if k := m.fallback(c); k != nil && !slices.ContainsFunc(eligible, func(k *candidate) bool { return m.strikeSortKey(k) == 0 }) {
+		if hadItsChance := isHolder(k, old) || c.failedToConfirm[k.process()]; !afterTimeout || !hadItsChance {
+			return k
+		}
+	}
 	if len(eligible) == 0 {
 		return nil
 	}
@@ -152,6 +168,7 @@ func (m *Model) elect(c *component, old *term, reason string) *candidate {
 	// the lower value wins.
 	return slices.MinFunc(eligible, func(a, b *candidate) int {
 		return cmp.Or(
+			cmp.Compare(m.strikeSortKey(a), m.strikeSortKey(b)),
 			cmp.Compare(formerHolderPenalty(a, old), formerHolderPenalty(b, old)),
 			cmp.Compare(healthSortKey(a), healthSortKey(b)),
 			cmp.Compare(boolToInt(isHolder(a, old)), boolToInt(isHolder(b, old))),

@@ -1,12 +1,14 @@
 package model
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
 )
 
-// This file models rules Failure and CrashLoop.
+// This file models rules Failure, CrashLoop and FailingTerms.
 
 // failure is a term that has failed or lapsed.
 type failure struct {
@@ -42,6 +44,7 @@ func (m *Model) noteStop(c *component, reason string) {
 	switch {
 	case journal.IsFailure(reason):
 		m.addFailure(c, failure{term: c.term, isReported: true})
+		m.strike(c.term)
 		c.loss.isOrderly, c.loss.isFailure = false, !c.loss.isLapse
 	case reason == "lost" && c.term.released && !c.loss.isOrderly:
 		c.loss.isLost = true
@@ -78,4 +81,70 @@ func (m *Model) crashLoopSince(c *component, isLeaderless bool) time.Time {
 		return first
 	}
 	return time.Time{}
+}
+
+// strikes are the failed terms of a candidate (rule FailingTerms).
+type strikes struct {
+	count       int
+	sequence    uint64
+	at, trialAt time.Time
+}
+
+// strikeTimes returns until when a candidate must not take over, and until when its failures count.
+func (m *Model) strikeTimes(s strikes) (unfit, forgiven time.Time) {
+	wait := time.Duration(m.policy.Health.HoldDown)
+	if !s.trialAt.IsZero() {
+		end := s.trialAt.Add(max(wait, 10*time.Second))
+		return end, end
+	}
+	for range min(s.count-2, 5) {
+		wait *= 2
+	}
+	return s.at.Add(wait), s.at.Add(wait + time.Duration(m.policy.Health.Window))
+}
+
+func (m *Model) strike(t *term) {
+	k := m.candidate(t.Candidate)
+	if t.epoch < k.strikes.sequence || k.incarnation == "" {
+		return
+	}
+	if _, forgiven := m.strikeTimes(k.strikes); !t.stoppedAt.Before(forgiven) {
+		k.strikes.count = 0
+	}
+	k.strikes = strikes{count: k.strikes.count + 1, sequence: m.sequence, at: m.now}
+}
+
+func (m *Model) beginTrial(k *candidate) {
+	if _, forgiven := m.strikeTimes(k.strikes); !m.now.Before(forgiven) {
+		k.strikes = strikes{}
+	} else if k.strikes.trialAt.IsZero() {
+		k.strikes.trialAt = m.now
+	}
+}
+
+func (m *Model) keepsFailing(k *candidate, at time.Time) bool {
+	_, forgiven := m.strikeTimes(k.strikes)
+	return k.strikes.count >= 2 && at.Before(forgiven)
+}
+
+func (m *Model) isStruckOut(k *candidate) bool {
+	unfit, _ := m.strikeTimes(k.strikes)
+	return k.strikes.count >= 2 && m.now.Before(unfit)
+}
+
+func (m *Model) strikeSortKey(k *candidate) uint64 {
+	if m.isStruckOut(k) || (len(k.components) > 1 && m.keepsFailing(k, m.now)) {
+		return k.strikes.sequence
+	}
+	return 0
+}
+
+// failingNames returns the candidates that the alert CandidateFailing must name.
+func (m *Model) failingNames() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.candidates)), func(name string) bool { return !m.keepsFailing(m.candidates[name], m.now) })
+}
+
+func (m *Model) needsCandidateFailingAlert() bool {
+	names := m.failingNames()
+	return len(names) > 0 && (m.alerts["CandidateFailing"] == 0 || slices.Equal(names, m.alertedNames))
 }

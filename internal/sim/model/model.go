@@ -7,7 +7,7 @@
 // indexes or timers, and examines the whole state at each step.
 //
 // It covers the terms, candidates, orders, elections and alerts of one group.
-// It does not cover targets, guarded systems, void decisions, and repeated
+// It does not cover targets, jobs, guarded systems, void decisions, and repeated
 // or misdated events.
 package model
 
@@ -43,6 +43,8 @@ type Model struct {
 	lastProjectorRecord uint64    // sequence of the latest record that journald wrote
 	paused              bool
 	pausedUntil         time.Time
+	lastLeaveAt         time.Time
+	alertedNames        []string // by CandidateFailing
 	candidates          map[string]*candidate
 	components          map[string]*component
 	alerts              map[string]uint64     // active group alerts, with the records that raised them
@@ -76,6 +78,7 @@ type component struct {
 	overlappingTerms []*term     // superseded terms of rule OverlappingTerms
 	transfer         *transfer   // an order that has not been carried out yet
 	schedule         *schedule
+	drainedTerm      *term
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	usedAt           time.Time
 	leaderlessSince  time.Time
@@ -126,7 +129,9 @@ type transfer struct {
 	to        string
 	force     bool
 	sequence  uint64
-	expiresAt time.Time // its expiry, which applies to managed elections only
+	expiresAt time.Time
+	calledAt  uint64             // the record from which on signs of life count
+	revisions map[Process]uint64 // of the heartbeats at that record
 }
 
 // New returns the state before the first record.
@@ -263,6 +268,9 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
+		if d.Name == "CandidateFailing" {
+			m.alertedNames = m.failingNames()
+		}
 		if !d.Renewed.IsZero() {
 			c.noteLapse(d.Renewed)
 			c.term.hasLapsed, c.loss = true, loss{isLapse: true}
@@ -294,8 +302,11 @@ func (m *Model) takeOver() {
 		}
 	}
 	for _, c := range m.components {
+		if c.transfer != nil {
+			m.call(c.transfer)
+		}
 		if order := c.transfer; order != nil && order.sequence > m.lastProjectorRecord {
-			order.expiresAt = deadline
+			order.expiresAt = m.now.Add(m.transferLifetime())
 		}
 	}
 }

@@ -64,6 +64,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	if !m.isManaged() {
 		c.loss, t.workingSince = loss{}, m.now
 	}
+	m.beginTrial(k)
 	c.transfer = nil
 	c.term = t
 	c.sessions[d.Session] = t
@@ -112,6 +113,9 @@ func (m *Model) endTerm(c *component, reason string) {
 	c.lastEndedTerm = t
 
 	k := m.candidate(t.Candidate)
+	if k.excluded && t.yield != nil && t.yield.transfer != nil {
+		c.drainedTerm = t
+	}
 	if k.incarnation != t.Incarnation {
 		return // the process that held the term is gone
 	}
@@ -233,7 +237,7 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 
 // pendingTransfer returns the order that is still to be carried out, or nil.
 func (m *Model) pendingTransfer(c *component) *transfer {
-	if order := c.transfer; order != nil && (!m.isManaged() || m.now.Before(order.expiresAt)) {
+	if order := c.transfer; order != nil && m.now.Before(order.expiresAt) {
 		return order
 	}
 	return nil
@@ -267,8 +271,9 @@ func (m *Model) applyTransfer(c *component, d *journal.Transfer) string {
 		to:        d.To,
 		force:     d.Force,
 		sequence:  m.sequence,
-		expiresAt: m.now.Add(time.Duration(m.policy.Lease.Duration)),
+		expiresAt: m.now.Add(m.transferLifetime()),
 	}
+	m.call(order)
 	ignored := c.alerts["YieldIgnored"] != 0
 	if !m.isTransferPossible(c, order) || (c.term.yield != nil && !ignored) {
 		return "invalid"

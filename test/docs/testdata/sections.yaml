@@ -96,6 +96,7 @@ releasing.md:
   Build: [test/release.TestRelease]
 run.md:
   Start: [test/faults/run.TestGuide]
+  From cron: [test/faults/run.TestGuide]
   Health checks: [test/faults/run.TestGuide]
   A sidecar: [test/faults/run.TestGuide]
   In a pod: [test/faults/run.TestGuide]

@@ -27,21 +27,28 @@ func TestExitCodes(t *testing.T) {
 		require.Equal(t, code, u.start("run shop/job -- sh -c", command).exit(), command)
 	}
 	require.Len(t, strings.Fields(u.run(0, "get events --kind grant -o name")), 5)
+	for _, reason := range []string{"failed: its command exited with code 7", "failed: its command was killed by SIGKILL"} {
+		require.Contains(t, u.run(0, "get events --kind leave -o json"), reason)
+	}
 
 	u.env = append(u.env, "JOURNALD_EPOCH=inherited")
 	require.NotContains(t, u.run(0, "run shop/job -- env"), "inherited")
 	u.run(127, "run shop/job -- no-such-program")
 	u.run(126, "run shop/job -- /etc/passwd")
 	for line, refusal := range map[string]string{
-		"shop/job":                          "nothing to do",
-		"shop/job true":                     "two dashes",
-		"shop -- true":                      "flink-prod/restserver",
-		"shop/job --check= -- true":         "it is empty",
-		"shop/job --lease A_ -- true":       "RFC 1123",
-		"shop/job --listen nowhere":         "--listen",
-		"shop/job --name ü -- true":         "candidate",
-		"shop/job --grace 100d -- true":     "--grace",
-		"shop/job --server nats:// -- true": "not an HTTP URL",
+		"shop/job":                                 "nothing to do",
+		"shop/job true":                            "two dashes",
+		"shop -- true":                             "flink-prod/restserver",
+		"shop/job --check= -- true":                "it is empty",
+		"shop/job --lease A_ -- true":              "RFC 1123",
+		"shop/job --kill-mode all -- true":         "neither",
+		"shop/job --stop-signal NO -- true":        "no signal",
+		"shop/job --once-per 0 -- true":            "less than a second",
+		"shop/job --once-per 1h --lease a -- true": "excludes --lease",
+		"shop/job --listen nowhere":                "--listen",
+		"shop/job --name ü -- true":                "candidate",
+		"shop/job --grace 100d -- true":            "--grace",
+		"shop/job --server nats:// -- true":        "not an HTTP URL",
 	} {
 		require.Contains(t, u.run(2, "run "+line), refusal)
 	}
@@ -55,6 +62,7 @@ func TestOtherElectionsAreLeftAlone(t *testing.T) {
 	for _, group := range []string{"configured", "used"} {
 		require.Contains(t, u.run(2, "run "+group+"/job --timeout 1s -- true"), "does not elect in the group "+group)
 	}
+	require.NotContains(t, u.run(0, "get leaders"), "/job")
 }
 
 const trapper = `for s in HUP USR1 QUIT; do trap "echo got $s" $s; done; trap 'exit 12' INT; trap 'exit 15' TERM
@@ -67,11 +75,13 @@ func TestSignals(t *testing.T) {
 	b := u.start("run shop/job --name b -- sh -c", trapper).says("standing by")
 	c := u.start("run shop/job --name c -- sh -c", trapper).says("standing by")
 	for name, s := range map[string]syscall.Signal{"HUP": syscall.SIGHUP, "USR1": syscall.SIGUSR1, "QUIT": syscall.SIGQUIT} {
-		b.signal(s)
+		if s != syscall.SIGQUIT {
+			b.signal(s)
+		}
 		a.signal(s)
 		a.says("got " + name)
 	}
-	c.signal(syscall.SIGTERM)
+	c.signal(syscall.SIGQUIT)
 	require.Zero(t, c.exit(), "a standby")
 	a.signal(syscall.SIGTERM)
 	require.Equal(t, 15, a.exit())

@@ -8,6 +8,7 @@ package run_test
 import (
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -26,7 +27,14 @@ var (
 	isFull = os.Getenv("JOURNALD_INTEROP") != ""
 )
 
-func TestMain(m *testing.M) { os.Exit(bin.Run(withKubernetes{m})) }
+func TestMain(m *testing.M) {
+	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if signal.Ignored(s) { // as under nohup; the programs must not inherit that
+			signal.Notify(make(chan os.Signal, 1), s)
+		}
+	}
+	os.Exit(bin.Run(withKubernetes{m}))
+}
 
 type withKubernetes struct{ *testing.M }
 

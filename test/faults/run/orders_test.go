@@ -7,11 +7,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/secured"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -44,6 +46,42 @@ func TestDrain(t *testing.T) {
 	u.start("run alone/job --name b -- sh -c", worker)
 	u.await("drain a --reason r", "a is excluded and leads nothing")
 	require.Len(t, strings.Fields(u.run(0, "get events --kind exclude -o name")), 3)
+}
+
+func TestDrainHost(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	for _, host := range []string{"one", "two"} {
+		for _, component := range []string{"shop/beat", "shop/mail", "bank/cron"} {
+			name := component[5:] + "-" + host
+			user{t, append([]string{"NODE_NAME=" + host}, u.env...)}.start("run "+component+" --name "+name+" -- sh -c", worker)
+			u.await("get candidates -o name", name)
+			u.await("get leaders "+component, "confirmed")
+		}
+	}
+	require.Contains(t, u.run(1, "drain one --reason r"), "use --host")
+	require.Contains(t, u.run(1, "drain --host three --reason r"), "no candidate has reported")
+	u.run(0, "drain --host one --reason r")
+	require.NotContains(t, u.run(0, "get leaders"), "-one")
+	require.Equal(t, 3, strings.Count(u.run(0, "include --host one --reason r"), "applied"))
+	u.run(0, "drain --host two --reason r")
+}
+
+// See rule SignOfLife and rule Fallback.
+func TestDrainLeavesALeader(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	a, b := u.pair("shop")
+	b.signal(syscall.SIGKILL)
+	b.exit()
+	u.run(0, "exclude shop a --reason r")
+	u.run(0, "transfer shop/job --reason r")
+	u.run(4, "run shop/job --name a --wait 1s -- true")
+	require.NotContains(t, a.String(), "stopped leading")
+
+	u.run(1, "run shop/job --name b -- false")
+	wait.Until(t, "a works again", func() bool { return strings.Count(a.String(), "works as") == 2 })
+	u.run(0, "verify")
 }
 
 func TestOrdersWithApprovals(t *testing.T) {
@@ -98,5 +136,8 @@ func TestScheduleInASecuredCluster(t *testing.T) {
 	}
 	next.says("works")
 	operator.await("why shop/job", "token:operator")
+	require.Equal(t, "ran", host("host-c").run(0, "run shop/backup --name host-c --once-per 1h -- echo ran"))
+	require.Empty(t, host("host-d").run(0, "run shop/backup --name host-d --once-per 1h -- echo ran"))
+	require.Empty(t, b.run(0, "run shop/job --name host-b --wait 0 -- echo ran"))
 	j.Run("verify")
 }

@@ -17,16 +17,12 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
 )
 
-// Over these descriptors the guard reads orders, and writes the command's process
-// group and later its outcome.
-const ordersFD, reportsFD = 3, 4
-
 // exitCannotRun is a shell's code for a command that can't be executed.
 const exitCannotRun = 126
 
 // Notify has the signals that are meant for the command sent to c.
 func Notify(c chan<- os.Signal) {
-	signal.Notify(c, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH)
+	signal.Notify(c, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGALRM)
 }
 
 // Run runs the command until it ends, ctx ends or the lease runs low. It returns the
@@ -48,7 +44,8 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	var result outcome
 	lost := errors.Join(binary.Read(reports, binary.NativeEndian, &group), binary.Read(reports, binary.NativeEndian, &result))
 	close(done)
-	err = errors.Join(orders.Close(), reports.Close(), guard.Wait())
+	err = errors.Join(orders.Close(), reports.Close())
+	state, waitErr := guard.Wait()
 	feeder.Wait()
 	if lost == nil {
 		return result.result()
@@ -57,10 +54,10 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	for signalAll(int(group), syscall.SIGKILL) {
 		time.Sleep(stoppingCheckEvery)
 	}
-	return killedBy(syscall.SIGKILL), fmt.Errorf("%w: its guard has ended: %w", ErrStopped, err)
+	return killedBy(syscall.SIGKILL), errors.Join(fmt.Errorf("%w: its guard has ended: %s", ErrStopped, state), err, waitErr)
 }
 
-func (j *Job) startGuard() (guard *exec.Cmd, orders, reports *os.File, err error) {
+func (j *Job) startGuard() (guard *os.Process, orders, reports *os.File, err error) {
 	path, err := ownProgram()
 	if err := errors.Join(err, adoptOrphans()); err != nil {
 		return nil, nil, nil, err
@@ -73,22 +70,47 @@ func (j *Job) startGuard() (guard *exec.Cmd, orders, reports *os.File, err error
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, orders.Close(), guardsOrders.Close())
 	}
-	guard = &exec.Cmd{
-		Path: path, Args: append([]string{os.Args[0], GuardCommand}, j.Command...), Env: j.Env,
-		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, ExtraFiles: []*os.File{guardsOrders, guardsReports},
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true}, // a signal to the caller's group spares it
-	}
-	if err := errors.Join(guard.Start(), guardsOrders.Close(), guardsReports.Close()); err != nil {
+	guard, err = j.forkGuard(path, guardsOrders.Fd(), guardsReports.Fd())
+	if err := errors.Join(err, guardsOrders.Close(), guardsReports.Close()); err != nil {
 		return nil, nil, nil, errors.Join(err, orders.Close(), reports.Close())
 	}
 	return guard, orders, reports, nil
 }
 
+// forkGuard passes the descriptors over which the guard reads orders, and writes the
+// command's process group and later its outcome. Its first argument has their numbers.
+func (j *Job) forkGuard(path string, orders, reports uintptr) (*os.Process, error) {
+	files, err := descriptorsWith(orders, reports)
+	if err != nil {
+		return nil, err
+	}
+	args := append([]string{os.Args[0], GuardCommand, fmt.Sprintf("%d,%d", orders, reports)}, j.Command...)
+	pid, err := syscall.ForkExec(path, args, &syscall.ProcAttr{
+		Env: (&exec.Cmd{Env: j.Env}).Environ(), Files: files, // of two variables with one name the last counts
+		Sys: &syscall.SysProcAttr{Setpgid: true}, // a signal to the caller's group spares it
+	})
+	if err != nil {
+		return nil, err
+	}
+	return os.FindProcess(pid)
+}
+
+var errNoParent = errors.New(GuardCommand + " is started by `journald run`")
+
 // Guard is the whole work of the guard's process, which must exit afterwards.
-func Guard(command []string) error {
-	syscall.CloseOnExec(ordersFD)
-	syscall.CloseOnExec(reportsFD)
-	in, out := os.NewFile(ordersFD, "orders"), os.NewFile(reportsFD, "reports")
+func Guard(args []string) error {
+	var orders, reports uintptr
+	if len(args) < 2 {
+		return errNoParent
+	} else if _, err := fmt.Sscanf(args[0], "%d,%d", &orders, &reports); err != nil {
+		return errNoParent
+	}
+	syscall.CloseOnExec(int(orders))
+	syscall.CloseOnExec(int(reports))
+	return guardCommand(args[1:], os.NewFile(orders, "orders"), os.NewFile(reports, "reports"))
+}
+
+func guardCommand(command []string, in, out *os.File) error {
 	report := func(value any) { _ = binary.Write(out, binary.NativeEndian, value) } // the reader may have been killed
 
 	// systemd signals all processes of a unit. Ignored signals would be inherited, so they are caught.
@@ -97,8 +119,8 @@ func Guard(command []string) error {
 	Notify(dropped)
 
 	var first order
-	if len(command) == 0 || binary.Read(in, binary.NativeEndian, &first) != nil {
-		return errors.New(GuardCommand + " is started by `journald run`")
+	if binary.Read(in, binary.NativeEndian, &first) != nil {
+		return errNoParent
 	}
 	fuse, err := newFuse()
 	if err != nil {
@@ -111,7 +133,7 @@ func Guard(command []string) error {
 		return nil
 	}
 
-	t, err := startTree(command)
+	t, err := startTree(command, first.Ignored)
 	if err != nil {
 		report(int32(0))
 		report(outcome{Exit: Exit{Code: exitCannotRun}})
@@ -127,7 +149,9 @@ func Guard(command []string) error {
 		}
 	}()
 	result := supervise(t, first, orders)
-	result.Exit.Interrupted = passTerminal(t.pid, t.callersGroup) && result.Exit.Code == killedBy(syscall.SIGINT).Code
+	if passTerminal(t.pid, t.callersGroup) && result.Exit.Code == killedBy(syscall.SIGINT).Code {
+		result.Exit.Interrupted = true
+	}
 	report(result)
 	return nil
 }

@@ -30,15 +30,18 @@ var ErrStopped = errors.New("the command was stopped before its lease could end"
 // Lease returns the time until another holder may start, and the duration of a whole lease.
 type Lease func() (left, whole time.Duration)
 
-// Job is a command, which gets the standard streams of this process.
+// Job is a command, which gets the descriptors and ignored signals that this process was started with.
 type Job struct {
 	Command []string
 	Env     []string
 	Lease   Lease
 	Grace   time.Duration // from the request to stop until the kill, if the lease lasts that long
 
-	StopSignal func() syscall.Signal // asked when the context has ended
-	Signals    <-chan os.Signal      // passed on to the command
+	// IsMixed sends the stop signal to the command alone, and SIGTERM to its children when it has ended.
+	IsMixed bool
+
+	StopSignal func() syscall.Signal
+	Signals    <-chan os.Signal // passed on to the command
 }
 
 // order is a message to the supervisor. Each has all deadlines.
@@ -46,14 +49,28 @@ type order struct {
 	StopAt, KillAt time.Duration // by the boot clock
 	Grace          time.Duration
 	Signal         int32 // to pass on, or 0
-	Stops          bool  // Signal goes to all processes, and begins the grace
+	StopSignal     int32
+	Ignored        signalSet
+	Stops          bool // begins the grace
+	IsMixed        bool
 }
+
+// signalSet has a bit for each of the classic signals.
+type signalSet uint32
+
+const signalCount = 32
+
+func (set signalSet) has(s syscall.Signal) bool { return s > 0 && s < signalCount && set&(1<<s) != 0 }
+
+// WasIgnored reports whether this process was started with a signal ignored, as by nohup.
+func WasIgnored(s syscall.Signal) bool { return ignoredAtStart().has(s) }
 
 // Exit tells how a command has ended.
 type Exit struct {
 	Code        int32 // as a shell reports it
 	Signal      int32 // that has killed it, or 0
-	Interrupted bool  // by Ctrl-C at its terminal
+	Interrupted bool  // by Ctrl-C at its terminal, or by a SIGQUIT that was passed on
+	HasOrphans  bool  // it has ended by itself, and left processes that had to be stopped
 }
 
 // String returns what the command did, such as "exited with code 3".
@@ -83,7 +100,10 @@ func (o outcome) result() (Exit, error) {
 func (j *Job) order() order {
 	now := bootclock.Now() // first, so that a freeze between the two readings shortens the lease
 	left, whole := j.Lease()
-	return order{StopAt: now + left - whole/3, KillAt: now + left - whole/10, Grace: j.Grace}
+	return order{
+		StopAt: now + left - whole/3, KillAt: now + left - whole/10, Grace: j.Grace,
+		StopSignal: int32(j.StopSignal()), Ignored: ignoredAtStart(), IsMixed: j.IsMixed,
+	}
 }
 
 // feed sends orders until done is closed.
@@ -101,7 +121,7 @@ func (j *Job) feed(ctx context.Context, done <-chan struct{}, send func(order)) 
 		case s := <-j.Signals:
 			signal, _ = s.(syscall.Signal)
 		case <-stop:
-			stop, stops, signal = nil, true, j.StopSignal()
+			stop, stops = nil, true
 		}
 		o := j.order()
 		o.Signal, o.Stops = int32(signal), stops

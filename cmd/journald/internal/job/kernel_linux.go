@@ -19,6 +19,28 @@ func ownProgram() (string, error) {
 	return path, err
 }
 
+const descriptorDir = "/proc/self/fd"
+
+// tryExec has the kernel load a program, and kills it before its first instruction, where a traced process stops.
+// Only the kernel knows all reasons for a refusal, such as a missing loader or another architecture.
+func tryExec(path string) error {
+	runtime.LockOSThread() // the tracer is a thread
+	defer runtime.UnlockOSThread()
+	pid, err := syscall.ForkExec(path, []string{path}, &syscall.ProcAttr{Sys: &syscall.SysProcAttr{Ptrace: true, Pdeathsig: syscall.SIGKILL}})
+	if errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ELIBBAD) || errors.Is(err, syscall.ELOOP) {
+		return err
+	} else if err != nil {
+		return nil //nolint:nilerr // tracing may be forbidden, which says nothing about the program
+	}
+	err = syscall.Kill(pid, syscall.SIGKILL)
+	for isGone := false; err == nil && !isGone; {
+		var status syscall.WaitStatus
+		_, err = syscall.Wait4(pid, &status, 0, nil)
+		isGone = !status.Stopped()
+	}
+	return err
+}
+
 // adoptOrphans keeps a process among the descendants when its parent has ended.
 func adoptOrphans() error {
 	return os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))

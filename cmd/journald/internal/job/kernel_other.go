@@ -14,6 +14,9 @@ func signalAll(group int, s syscall.Signal) (isAlive bool) {
 	return group != 0 && syscall.Kill(-group, s) == nil
 }
 
+const descriptorDir = "/dev/fd"
+
+func tryExec(string) error               { return nil }
 func ownProgram() (string, error)        { return os.Executable() }
 func adoptOrphans() error                { return nil }
 func dieWithParent(*syscall.SysProcAttr) {}

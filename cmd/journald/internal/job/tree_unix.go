@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
 
@@ -24,10 +23,9 @@ type tree struct {
 	exit      Exit
 }
 
-func startTree(command []string) (*tree, error) {
-	path, err := exec.LookPath(command[0])
-	group, groupErr := syscall.Getpgid(os.Getppid())
-	if err := errors.Join(err, groupErr, adoptOrphans()); err != nil {
+func startTree(command []string, ignored signalSet) (*tree, error) {
+	group, err := syscall.Getpgid(os.Getppid())
+	if err := errors.Join(err, adoptOrphans()); err != nil {
 		return nil, err
 	}
 	t := &tree{callersGroup: group, changed: make(chan os.Signal, 1)}
@@ -35,10 +33,10 @@ func startTree(command []string) (*tree, error) {
 
 	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: hasTerminal(group), Ctty: syscall.Stdin}
 	dieWithParent(attributes)
-	t.pid, err = syscall.ForkExec(path, command, &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}, Sys: attributes})
+	t.pid, err = forkExec(command, ignored, attributes)
 	signal.Ignore(syscall.SIGTTOU) // or passing the terminal would stop this process
 	if err != nil {
-		return nil, fmt.Errorf("start %s: %w", path, err)
+		return nil, fmt.Errorf("start %s: %w", command[0], err)
 	}
 	if err := tieToThisProcess(t.pid); err != nil {
 		fmt.Fprintln(os.Stderr, "journald: the command's children would outlast a killed guard:", err)

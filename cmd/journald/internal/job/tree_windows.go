@@ -82,7 +82,17 @@ func (t *tree) signalAll(s syscall.Signal) {
 	}
 }
 
-func (*tree) signal(syscall.Signal) {}
+// signal can only ask for a stop, and Ctrl-Break always reaches the whole group.
+func (t *tree) signal(s syscall.Signal) { t.signalAll(s) }
+
+// Check returns the error with which a program would fail to start.
+func Check(name string) error {
+	_, err := exec.LookPath(name)
+	return err
+}
+
+// ParseSignal fails, since Windows has no choice of signals.
+func ParseSignal(string) (syscall.Signal, error) { return 0, errors.ErrUnsupported }
 
 func signalName(s syscall.Signal) string { return s.String() }
 

@@ -37,6 +37,8 @@ type Options struct {
 	Identity        string        // of this process alone
 	Duration        time.Duration // whole seconds, and the same for all contenders
 	Logger          *slog.Logger
+	// OnWait is called whenever the contender has to wait. holder is "" unless that was seen to renew.
+	OnWait func(holder string)
 }
 
 // Lock is one contender for a Lease.
@@ -45,6 +47,11 @@ type Lock struct {
 	api    *rest.RESTClient
 	expiry atomic.Int64 // by the boot clock
 	token  atomic.Uint64
+
+	// The last renewal that this contender has seen, and since when. Neither a failed read
+	// nor an edit of the metadata starts the wait anew, or a dead holder could stay for ever.
+	seen      *coordination.Lease
+	seenSince time.Duration
 }
 
 // New returns a lock. It does not connect yet.
@@ -96,18 +103,13 @@ func (l *Lock) Hold(ctx context.Context, work func(context.Context) error) error
 }
 
 func (l *Lock) acquire(ctx context.Context) (*coordination.Lease, error) {
-	var version string
-	var since time.Duration
 	for ctx.Err() == nil {
 		lease, err := l.read(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if lease.ResourceVersion != version {
-			version, since = lease.ResourceVersion, bootclock.Now()
-		}
-		if wait := since + l.validity(lease) - bootclock.Now(); wait > 0 {
-			l.awaitChange(ctx, version, wait)
+		if wait := l.observe(lease); wait > 0 {
+			l.awaitChange(ctx, lease.ResourceVersion, wait)
 			continue
 		}
 
@@ -122,6 +124,31 @@ func (l *Lock) acquire(ctx context.Context) (*coordination.Lease, error) {
 		return lease, err
 	}
 	return nil, context.Cause(ctx)
+}
+
+// observe returns how much longer the Lease must stay as it is.
+func (l *Lock) observe(lease *coordination.Lease) time.Duration {
+	last, holder, validity := l.seen, valueOf(lease.Spec.HolderIdentity), l.validity(lease)
+	isSameHolder := last != nil && last.UID == lease.UID && valueOf(last.Spec.HolderIdentity) == holder
+	if isSameHolder && last.Spec.RenewTime.Equal(lease.Spec.RenewTime) {
+		return l.seenSince + validity - bootclock.Now()
+	}
+	l.seen, l.seenSince = lease.DeepCopy(), bootclock.Now()
+	if validity == 0 {
+		return 0
+	}
+	if !isSameHolder {
+		reason := "it is held by " + holder
+		if holder == "" {
+			reason = "it was missing or emptied, and its last holder may still work"
+		}
+		l.Logger.Info("waiting for the Lease", "reason", reason, "wait", validity)
+	}
+	if last == nil {
+		holder = ""
+	}
+	l.OnWait(holder)
+	return validity
 }
 
 // validity returns how long a Lease must stay as it is before it may be taken.

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// runClient stands between one incarnation of the candidate and journald. It adds what only `journald run` knows.
+type runClient struct {
+	client.Client
+	run         *runCommand
+	incarnation string
+	joined      chan struct{}
+	markJoined  func()
+}
+
+func (o *runCommand) newClient(connection client.Client, incarnation string) runClient {
+	joined := make(chan struct{})
+	return runClient{connection, o, incarnation, joined, sync.OnceFunc(func() { close(joined) })}
+}
+
+// Append implements [client.Client]. A job reports the exit code of its command, whatever has stopped that.
+func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
+	o := c.run
+	var reason *string
+	switch d := events[0].Data.(type) {
+	case *journal.Join:
+		d.StopWithin, d.Job, d.OncePer = policy.Duration(o.stopWithin()), o.isJob, policy.Duration(o.oncePer)
+	case *journal.Release:
+		reason = &d.Reason
+	case *journal.Revoke:
+		reason = &d.Reason
+	case *journal.Leave:
+		reason = &d.Reason
+	}
+	if outcome := o.jobOutcome.Load(); outcome != nil && reason != nil {
+		*reason = string(*outcome)
+	}
+	acks, err := c.Client.Append(ctx, events...)
+	if _, isJoin := events[0].Data.(*journal.Join); isJoin && err == nil && acks[0].Verdict == view.Applied {
+		c.markJoined()
+	}
+	return acks, err
+}
+
+func (c *runClient) awaitJoin(ctx context.Context) error {
+	select {
+	case <-c.joined:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// Renew implements [client.Client]. Before the join a heartbeat could take the lease of a namesake.
+func (c *runClient) Renew(ctx context.Context, key alive.Key, h alive.Heartbeat, revision uint64) (uint64, error) {
+	if err := c.awaitJoin(ctx); err != nil {
+		return 0, err
+	}
+	return c.Client.Renew(ctx, key, h, revision)
+}
+
+// managedClient is for a group in which journald elects.
+type managedClient struct {
+	runClient
+	lapsed uint64
+	refuse func() // ends the incarnation
+}
+
+// Append implements [client.Client].
+func (c *managedClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
+	switch d := events[0].Data.(type) {
+	case *journal.Join:
+		d.Defers, d.Lapsed = true, c.lapsed
+		acks, err := c.runClient.Append(ctx, events...)
+		if err == nil && acks[0].Verdict == view.Stale {
+			if strings.HasPrefix(acks[0].Reason, view.AlreadyRun) {
+				c.run.skip(acks[0].Reason)
+			}
+			c.refuse()
+		}
+		return acks, err
+	case *journal.Confirm:
+		if err := c.run.startTurn(); err != nil {
+			return nil, err
+		}
+	case *journal.Release:
+		c.run.turn.update(func(t *turn) { t.isStarting = false })
+	}
+	return c.runClient.Append(ctx, events...)
+}
+
+// Follow implements [client.Client]. It ends a run that would wait for ever, because journald does
+// not elect in its group. A new group gets its policy just after the join.
+func (c *managedClient) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
+	refusal := time.AfterFunc(time.Hour, func() {
+		c.run.end(usageError(fmt.Errorf("journald does not elect in the group %s: choose a new group, or set election: managed "+
+			"in its policy, which an older journald always needs", c.Group())))
+	})
+	refusal.Stop()
+	defer refusal.Stop()
+	return c.Client.Follow(ctx, name, func(s client.Standing) error {
+		if refusal.Stop(); s.Joined && s.Policy.Election != policy.Managed {
+			refusal.Reset(c.run.timeout)
+		}
+		if s.Joined && s.Incarnation == c.incarnation {
+			c.markJoined()
+			c.followJob(&s)
+		}
+		return notify(s)
+	})
+}
+
+func (c *managedClient) followJob(s *client.Standing) {
+	switch o := c.run; {
+	case !o.isJob:
+	case s.Job == nil:
+		o.giveUp(usageError(errors.New("--once-per and --wait need a newer journald, on all of its instances")))
+	case s.Job.Skip != "":
+		o.skip(s.Job.Skip)
+	case s.Job.Running == o.name: // this process, or one whose lease has ended
+		o.noteHolder("", time.Duration(s.Policy.Lease.Duration))
+	default:
+		o.noteHolder(s.Job.Running, time.Duration(s.Policy.Lease.Duration))
+	}
+}
+
+// leaseClient only reports, since a Lease decides. It joins when its name is free or it
+// has won, and a namesake that joins later does not end its work.
+type leaseClient struct {
+	runClient
+	mayJoin context.Context // ends when it may
+	hasWon  func()
+	hasKey  atomic.Bool
+}
+
+// Append implements [client.Client].
+func (c *leaseClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
+	switch events[0].Data.(type) {
+	case *journal.Join:
+		select {
+		case <-c.mayJoin.Done():
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		if c.run.cause() != nil && c.run.exit.Load() == nil { // it has ended as a standby, and must replace nobody now
+			return []client.Ack{{Sequence: 1, Verdict: view.Stale}}, nil
+		}
+	case *journal.Grant:
+		c.hasWon()
+		if err := c.awaitJoin(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return c.runClient.Append(ctx, events...)
+}
+
+// Renew implements [client.Client].
+func (c *leaseClient) Renew(ctx context.Context, key alive.Key, h alive.Heartbeat, revision uint64) (uint64, error) {
+	revision, err := c.runClient.Renew(ctx, key, h, revision)
+	conflict, isConflict := errors.AsType[*alive.Conflict](err)
+	if isConflict && conflict.Found != nil && conflict.Found.Incarnation != c.incarnation && c.hasKey.Load() && c.run.holding.Load() != nil {
+		return 0, errors.New("another process reports under this name")
+	}
+	c.hasKey.CompareAndSwap(false, err == nil)
+	return revision, err
+}
+
+// Follow implements [client.Client].
+func (c *leaseClient) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
+	return c.Client.Follow(ctx, name, func(s client.Standing) error {
+		if s.Incarnation == c.incarnation {
+			c.markJoined()
+		} else if s.Incarnation != "" && c.run.holding.Load() != nil {
+			s.Incarnation, s.Joined = c.incarnation, true
+		}
+		return notify(s)
+	})
+}

@@ -1,0 +1,67 @@
+//go:build faults && linux
+
+package run_test
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+)
+
+func TestOncePer(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	var ticks []*process
+	for _, name := range []string{"a", "b", "c", "a"} {
+		ticks = append(ticks, u.start("run shop/backup --once-per 1h --name "+name+" -- sh -c", "echo ran; exit 3"))
+	}
+	codes, output := 0, ""
+	for _, p := range ticks {
+		codes += p.exit()
+		output += p.String()
+	}
+	require.Equal(t, 3, codes, output)
+	require.Equal(t, 1, strings.Count(output, "ran\n"))
+	require.Empty(t, u.run(0, "run shop/backup --once-per 1h -- echo again"), "cron would mail it")
+	u.await("check", "CRITICAL - RunFailed of shop/backup")
+
+	require.Equal(t, "repaired", u.run(0, "run shop/backup --wait 1m -- echo repaired"))
+	u.await("check", "OK")
+	require.Regexp(t, `exited with code 0.*exited with code 3`, u.run(0, "history shop/backup"))
+	require.Contains(t, u.run(0, "report"), "shop/backup 100.000% 0s")
+	u.run(0, "verify")
+}
+
+func TestWait(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	a := u.start("run shop/job --name a --once-per 1h -- sh -c", worker).says("works")
+	for _, flags := range []string{"--name a --wait 0", "--name b --wait 0", "--name a --once-per 1h"} {
+		require.Empty(t, u.run(0, "run shop/job "+flags+" -- echo ran"), flags)
+	}
+	require.Contains(t, u.run(4, "run shop/job --name b --wait 2s -- true"), "a still holds the lock")
+	u.run(3, "run shop/job --wait 1s --server http://"+testenv.FreeAddresses(t, 1)[0]+" -- true")
+
+	b := u.start("run shop/job --name b --wait 5m -- echo ran")
+	a.signal(syscall.SIGTERM)
+	require.Zero(t, b.says("ran").exit())
+	require.Equal(t, "ran", u.run(0, "run shop/job --wait 0 -- echo ran"))
+}
+
+func TestWaitAndNamesakeWithLease(t *testing.T) {
+	t.Parallel()
+	kubeconfig, _, _ := pod(t)
+	u, line := userOf(t, serve(t, patient)), "run shop/beat --name a --lease beat --lease-duration 10s --kubeconfig "+kubeconfig
+	a := u.start(line+" -- sh -c", worker).says("works")
+	u.await("get leaders", "confirmed a")
+	b := u.start(line+" -- sh -c", "exit 3")
+	require.NotContains(t, u.run(0, line+" --wait 0 -- echo started"), "started")
+	require.NotContains(t, a.String(), "stopped leading")
+	a.signal(syscall.SIGTERM)
+	require.Equal(t, 3, b.exit())
+	require.Contains(t, u.run(0, "why shop/beat"), "exited with code 3")
+}

@@ -1,0 +1,152 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// failedTerms counts the terms that a candidate has failed in a row, across its restarts (rule FailingTerms).
+// Terms that were open at the same time count once.
+type failedTerms struct {
+	Count    int       `json:"count"`
+	Sequence uint64    `json:"sequence"` // of the last failure
+	At       time.Time `json:"at"`
+	Report   string    `json:"report"`
+	Trial    time.Time `json:"trial,omitzero"` // the start of its first term since
+}
+
+// A candidate is unfit from unfitAfter failures on. Each further one doubles its hold-down, at most maxDoublings times.
+const unfitAfter, maxDoublings = 2, 5
+
+func (g *Group) holdDownEnd(f *failedTerms) time.Time {
+	return f.At.Add(time.Duration(g.Policy.Health.HoldDown) << min(max(f.Count-unfitAfter, 0), maxDoublings))
+}
+
+// forgivenAt returns the time at which the failures stop counting: when the trial has lasted, or none has come for long.
+func (g *Group) forgivenAt(f *failedTerms) time.Time {
+	if f.Trial.IsZero() {
+		return g.holdDownEnd(f).Add(time.Duration(g.Policy.Health.Window))
+	}
+	return f.Trial.Add(max(time.Duration(g.Policy.Health.HoldDown), maxSettleTime))
+}
+
+func (g *Group) hasFailedTerms(k *Candidate) bool {
+	return k != nil && k.Failed != nil && k.Failed.Count >= unfitAfter && g.has(feature.FailingTerms)
+}
+
+// keepsFailing reports whether a candidate, which may be nil, is held down for its failures or has yet to pass its trial.
+func (g *Group) keepsFailing(k *Candidate, now time.Time) bool {
+	return g.hasFailedTerms(k) && now.Before(g.forgivenAt(k.Failed))
+}
+
+// unfitUntil returns the time until which its failures keep a candidate from taking over, or zero.
+func (g *Group) unfitUntil(k *Candidate) time.Time {
+	switch {
+	case !g.hasFailedTerms(k):
+		return time.Time{}
+	case k.Failed.Trial.IsZero():
+		return g.holdDownEnd(k.Failed)
+	}
+	return g.forgivenAt(k.Failed)
+}
+
+// areFailuresWaived reports whether a component's leader was failing too when the candidate last did, as with
+// a shard that fails everywhere. That must not block transfers and failovers of the other shards.
+func (g *Group) areFailuresWaived(c *Component, k *Candidate) bool {
+	return k.Failed != nil && c.Term != nil && len(k.Components) > 1 && g.keepsFailing(g.Candidates[c.Term.Candidate], k.Failed.At)
+}
+
+// failureSortKey puts candidates that keep failing last, and of those the one with the latest failure.
+// One with several components has its trial by a yield, since an election could give it all at once.
+func (d *decider) failureSortKey(k *Candidate) uint64 {
+	if d.group.keepsFailing(k, d.now) && (len(k.Components) > 1 || d.now.Before(d.group.unfitUntil(k))) {
+		return k.Failed.Sequence
+	}
+	return 0
+}
+
+// isNewFailure reports whether a failure of the open term counts against its holder.
+func (g *Group) isNewFailure(c *Component, k *Candidate) bool {
+	return k != nil && g.has(feature.FailingTerms) && !c.IsJob() && (k.Failed == nil || c.Term.Epoch > k.Failed.Sequence)
+}
+
+// isCrash reports whether a revoke shows that a managed holder has stopped renewing soon after it began to work.
+func (g *Group) isCrash(t *Term, d *journal.Revoke) bool {
+	return d.Lease != nil && g.Policy.Election == policy.Managed && t.Began != 0 && d.Lease.Renewed.Sub(t.Began.time()) < g.settleTime()
+}
+
+// blameHolder counts the failure of the open term, which has stopped.
+func (f *recordApplier) blameHolder(c *Component, reason string) {
+	g, k := f.group, f.group.Candidates[c.Term.Candidate]
+	if !g.isNewFailure(c, k) {
+		return
+	}
+	next := &failedTerms{Count: 1, Sequence: f.record.Sequence, At: f.view.time, Report: c.Name + " " + truncate(reason)}
+	if k.Failed != nil && c.Term.StoppedAt().Before(g.forgivenAt(k.Failed)) {
+		next.Count += k.Failed.Count
+	}
+	f.setFailedTerms(k, next)
+}
+
+// beginTrial is called when a candidate gets a term.
+func (f *recordApplier) beginTrial(k *Candidate) {
+	switch {
+	case k.Failed == nil:
+	case !f.view.time.Before(f.group.forgivenAt(k.Failed)):
+		k.Failed = nil
+	case k.Failed.Trial.IsZero():
+		k.Failed.Trial = f.view.time
+		f.setFailedTerms(k, k.Failed)
+	}
+}
+
+func (f *recordApplier) setFailedTerms(k *Candidate, next *failedTerms) {
+	if k.Failed = next; f.group.hasFailedTerms(k) {
+		f.queueComponentsOfCandidate(k)
+		f.groupNeedsEvaluation = true
+	}
+}
+
+// changesFailedTerms reports whether a decision begins a trial or may make a candidate unfit, and so concerns other components.
+func (g *Group) changesFailedTerms(p *Proposal) bool {
+	return slices.ContainsFunc(p.Data, func(data journal.Data) bool {
+		switch d := data.(type) {
+		case *journal.Grant:
+			k := g.Candidates[d.Candidate]
+			return g.hasFailedTerms(k) && k.Failed.Trial.IsZero()
+		case *journal.Revoke:
+			c, k := g.Components[p.Component], g.Candidates[d.Candidate]
+			return g.isCrash(c.Term, d) && g.isNewFailure(c, k) && k.Failed != nil
+		}
+		return false
+	})
+}
+
+// updateCandidateFailingAlert names the candidates that keep failing. It is raised anew when the names change.
+func (d *decider) updateCandidateFailingAlert() {
+	g := d.group
+	var names []string
+	for _, k := range g.Candidates {
+		if g.hasFailedTerms(k) && !d.deadlinePassed(g.forgivenAt(k.Failed)) {
+			names = append(names, k.Name)
+		}
+	}
+	if names == nil {
+		d.clearAlert(alertCandidateFailing, "no candidate's terms keep failing", 0)
+		return
+	}
+	slices.Sort(names)
+	subject := "the terms of " + truncate(strings.Join(names, ", ")) + " keep failing"
+	if slices.ContainsFunc(g.Alerts, func(a Alert) bool { return a.Name == alertCandidateFailing && !strings.HasPrefix(a.Reason, subject) }) {
+		d.clearAlert(alertCandidateFailing, "a new alert follows, since now "+subject, 0)
+		return
+	}
+	first := g.Candidates[names[0]].Failed
+	d.raiseAlert(alertCandidateFailing, first.Sequence, func() string { return fmt.Sprintf("%s; on %s, %s", subject, names[0], first.Report) })
+}

@@ -1,0 +1,94 @@
+package view
+
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A transfer stops a leader that works, so it must not be the cause of an outage. The successor
+// first shows that it is alive (rule SignOfLife), and the old leader remains as a last resort (rule Fallback).
+
+// transferLifetime returns the time after which a transfer is dropped, or 0 if it never is.
+func (g *Group) transferLifetime() time.Duration {
+	switch {
+	case g.Policy.Election == policy.Managed:
+		return time.Duration(g.Policy.Lease.Duration)
+	case g.has(feature.SafeTransfers):
+		return time.Duration(g.Policy.Health.StaleAfter)
+	}
+	return 0
+}
+
+// callSuccessors asks those who could take the component for a heartbeat, through their standings.
+func (f *recordApplier) callSuccessors(order *Transfer) {
+	if !f.group.has(feature.SafeTransfers) || order.Force {
+		return
+	}
+	for _, k := range f.group.candidatesFor(f.component) {
+		if k.Name != f.component.Term.Candidate && (order.To == "" || order.To == k.Name) {
+			k.Called = order.Sequence
+		}
+	}
+}
+
+// hasAnswered reports whether a candidate has been heard since an order was given.
+func (d *decider) hasAnswered(k *Candidate, order *Transfer) bool {
+	isCalled := order.Sequence != 0 && !order.Force && k.Called >= order.Sequence
+	return !isCalled || d.liveness.HeardSince == nil || d.liveness.HeardSince(k.holderKey(d.group), order.Sequence)
+}
+
+// answeringSuccessor returns the successor if it has answered, and else "". If the order names
+// none, the best of those who have answered takes its place after two of its heartbeats were due.
+func (d *decider) answeringSuccessor(successor string, order *Transfer) string {
+	g := d.group
+	if d.hasAnswered(g.Candidates[successor], order) {
+		return successor
+	}
+	patience := min(2*time.Duration(g.Policy.Lease.RenewEvery), g.transferLifetime()/3*2)
+	if order.To != "" || !d.deadlinePassed(order.Until.Add(patience-g.transferLifetime())) {
+		return ""
+	}
+	return g.successorForTransfer(d.component, d.now, func(k *Candidate) bool { return d.isAlive(k) && d.hasAnswered(k, order) })
+}
+
+// drained is an excluded leader that has handed over by order.
+type drained struct {
+	Candidate string    `json:"candidate"`
+	At        time.Time `json:"at"`
+}
+
+// noteDrained is called at the end of a term with a yield.
+func (f *recordApplier) noteDrained(holder *Candidate, y *Yield) {
+	if holder.Excluded && y.Ordered && f.group.has(feature.SafeTransfers) && f.group.Policy.Election == policy.Managed {
+		f.component.mutableHandover().Drained = &drained{Candidate: holder.Name, At: f.view.time}
+	}
+}
+
+// orFallback returns next, unless that is nil or keeps failing and a leader that was just drained can return.
+func (d *decider) orFallback(next *Candidate) *Candidate {
+	g, c := d.group, d.component
+	if !g.has(feature.SafeTransfers) || (next != nil && d.failureSortKey(next) == 0) {
+		return next
+	}
+	var k *Candidate
+	if t := c.Term; t != nil && t.Released && t.Yield != nil && t.Yield.Ordered {
+		k = g.Candidates[t.Candidate]
+	} else if was := c.handoverState().Drained; was != nil && d.now.Sub(was.At) < time.Duration(g.Policy.Health.Window) {
+		k = g.Candidates[was.Candidate]
+	}
+	if k == nil || !k.Excluded || !g.mayLead(c, k) || !d.isAliveWithOldWorkStopped(k) || d.failureSortKey(k) != 0 {
+		return next
+	}
+	return k
+}
+
+// ReleaseWithin returns the time that the holder of a term has to release it after a yield.
+func (g *Group) ReleaseWithin(t *Term) time.Duration {
+	within := g.Policy.Lease.ReleaseWithin
+	if k := g.Candidates[t.Candidate]; k != nil {
+		within = max(within, k.StopWithin)
+	}
+	return time.Duration(within)
+}
