@@ -152,7 +152,10 @@ func (m *journaled) addCheck(endpoint, name string, check healthz.Checker) {
 		if err != nil {
 			return err
 		}
-		return check(request)
+		if err = check(request); err != nil && endpoint == "readyz" {
+			return report.NotReady{Err: err}
+		}
+		return err
 	}
 }
 
@@ -179,6 +182,10 @@ func (m *journaled) Start(ctx context.Context) (err error) {
 	if ctx.Err() != nil { // it was told to stop, and only its shutdown has failed
 		failure = nil
 	}
-	m.elector.Close(err == nil && m.awaitsWork, failure)
+	work := election.Running
+	if err == nil && m.awaitsWork {
+		work = election.Stopped
+	}
+	m.elector.Close(work, failure)
 	return err
 }

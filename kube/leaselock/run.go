@@ -4,8 +4,8 @@
 //	leaselock.RunOrDie(ctx, config) // was leaderelection.RunOrDie
 //
 // The Lease stays the lock, so replicas with and without this package exclude each
-// other. A standby takes a released Lease at once, so OnStartedLeading must return
-// only when the work has stopped. With JOURNALD_SERVER in the environment, the terms
+// other. A standby takes a released Lease at once, if OnStartedLeading has returned
+// only when the work has stopped, and else after as long as client-go may take. With JOURNALD_SERVER in the environment, the terms
 // and checks are reported, and the leader yields on journald's order. No election
 // waits for journald.
 //
@@ -93,22 +93,39 @@ func Run(ctx context.Context, config leaderelection.LeaderElectionConfig, option
 	}
 
 	stock.Run(e.Open(ctx, checks))
-	hasStopped := false
+	work := election.Running
 	if releases && stock.IsLeader() {
-		select {
-		case hasLasted := <-returned:
-			// An early return leaves the work to other goroutines. client-go asks its
-			// callers to stop those before they cancel, but a yield takes them unawares.
-			hasStopped = hasLasted || ctx.Err() != nil
-		case <-e.Lost():
-		case <-time.After(config.RenewDeadline):
-			logger.Info("The Lease is not released, since OnStartedLeading has not returned", "lease", lock.Describe())
-		}
+		work = awaitWork(ctx, &config, returned, e.Lost())
 	}
 	if err := e.Err(); err != nil {
 		logger.Error(err, "Stopped leading", "lease", lock.Describe())
 	}
-	e.Close(hasStopped, nil)
+	e.Close(work, nil)
 	callbacks.OnStoppedLeading()
 	return nil
+}
+
+// awaitWork waits for the return of OnStartedLeading, which tells whether that has lasted as long as the term.
+func awaitWork(ctx context.Context, config *leaderelection.LeaderElectionConfig, returned <-chan bool, lost <-chan struct{}) election.Work {
+	logger := klog.FromContext(ctx).WithValues("lease", config.Lock.Describe())
+	for slow, late := time.After(config.RetryPeriod/2), time.After(config.RenewDeadline); ; {
+		select {
+		case hasLasted := <-returned:
+			if hasLasted {
+				return election.Stopped
+			}
+			logger.Info("The standbys have to wait, since OnStartedLeading has returned early and its work may still run")
+			if ctx.Err() == nil {
+				return election.Running // goroutines may heed only the caller's context, which a yield does not end
+			}
+			return election.Stopping
+		case <-slow:
+			logger.Info("Waiting for OnStartedLeading to return before the Lease is released", "wait", config.RenewDeadline)
+		case <-late:
+			logger.Info("The Lease is not released but shortened, since OnStartedLeading has not returned")
+			return election.Overdue
+		case <-lost:
+			return election.Running
+		}
+	}
 }

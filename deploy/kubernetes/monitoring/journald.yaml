@@ -51,6 +51,22 @@ spec:
             description: >-
               An observer has found this lock in a group where journald elects, so its holder is not published. Move the
               managed components, such as those of `journald run`, to another group, and set `election: external` for this one.
+        - alert: RunFailed
+          expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="RunFailed"}) > 0'
+          labels: {severity: critical}
+          annotations:
+            summary: "The last run of the job {{ $labels.group }}/{{ $labels.component }} has failed"
+            description: >-
+              Its command has failed, or its host was lost during the run. `journald history
+              {{ $labels.group }}/{{ $labels.component }}` shows the host and the exit code. The next successful run ends the alert.
+        - alert: CandidateFailing
+          expr: 'max by (namespace, job, group) (journald_alerts_active{name="CandidateFailing"}) > 0'
+          labels: {severity: warning}
+          annotations:
+            summary: "The terms of a candidate in {{ $labels.group }} keep failing"
+            description: >-
+              It is held down whatever its checks say, and leads only as a trial or if nobody else can. `journald check
+              {{ $labels.group }}` names it and its error.
         - alert: GrantedUnconfirmed
           expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
           labels: {severity: warning}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"syscall"
 	"testing"
 	"time"
@@ -44,6 +45,22 @@ func TestPauseResetsConnectionsAndEndsRequests(t *testing.T) {
 	require.ErrorIs(t, post(), ErrLost)
 	term.extend(time.Now().Add(time.Hour))
 	require.ErrorIs(t, term.AwaitHeld(context.Background()), ErrLost)
+}
+
+func TestClientsShareAConnectionDespiteThePause(t *testing.T) {
+	peers := make(chan string, 2)
+	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { peers <- r.RemoteAddr }))
+	defer server.Close()
+	config := newTerm(time.Hour).Gate(&rest.Config{TLSClientConfig: rest.TLSClientConfig{Insecure: true}})
+	for range 2 {
+		client, err := rest.HTTPClientFor(config)
+		require.NoError(t, err)
+		response, err := client.Post(server.URL, "", nil)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+	}
+	first := <-peers
+	require.Equal(t, first, <-peers)
 }
 
 func TestReviewsAreNoWrites(t *testing.T) {

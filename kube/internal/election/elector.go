@@ -20,6 +20,7 @@ import (
 	"github.com/go-logr/logr"
 	coordination "k8s.io/api/coordination/v1"
 	typed "k8s.io/client-go/kubernetes/typed/coordination/v1"
+	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
 	"github.com/leadership-journal/journald/kube/internal/report"
@@ -103,9 +104,24 @@ func (e *Elector) Open(ctx context.Context, checks map[string]report.Check) cont
 	return e.work
 }
 
-// Close ends the candidacy. Set release only if the work is known to have
-// stopped, and failure if it has ended unasked. After a loss it waits for no server.
-func (e *Elector) Close(release bool, failure error) {
+// Work is what is known of the leader's work at the end of a candidacy.
+type Work int
+
+// The standbys wait the longer, the less is known.
+const (
+	Stopped  Work = iota // the Lease is released
+	Stopping             // it is released with a notice
+	Overdue              // it is kept, and expires after a notice
+	Running              // it is left to expire
+)
+
+// notice is the longest time for which client-go's standbys overlook a release, since they poll with a jitter.
+func (c *Config) notice() time.Duration {
+	return min(time.Duration((1+leaderelection.JitterFactor)*float64(c.RetryPeriod)), c.LeaseDuration)
+}
+
+// Close ends the candidacy. Set failure if the work has ended unasked. After a loss it waits for no server.
+func (e *Elector) Close(work Work, failure error) {
 	e.stopWork()
 	e.campaign.Lock()
 	defer e.campaign.Unlock()
@@ -113,21 +129,24 @@ func (e *Elector) Close(release bool, failure error) {
 	e.tasks.Wait()
 
 	ctx, patience := context.WithoutCancel(e.background), farewellTimeout
-	release = release && e.lease != nil && e.Err() == nil
+	release := work != Running && e.lease != nil && e.Err() == nil
 	if e.lease != nil && !release {
 		patience = min(patience, e.remaining()) // the work may run until the process exits
+		if e.Err() == nil {
+			e.config.Logger.Info("The Lease is left to expire, since the work is not known to have stopped", "wait", e.config.LeaseDuration)
+		}
 	}
 	if release {
 		e.end()
 		e.spawn(func() {
-			if err := e.release(ctx); err != nil {
+			if err := e.release(ctx, work); err != nil {
 				e.config.Logger.Error(err, "The Lease was not released, so the next leader waits until it expires")
 			}
 		})
 	}
 	farewell, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	e.reporter.Leave(farewell, release, failure)
+	e.reporter.Leave(farewell, release && work != Overdue, failure)
 	e.tasks.Wait()
 }
 

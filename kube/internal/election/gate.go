@@ -2,10 +2,14 @@ package election
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,21 +24,6 @@ var errOverdue = errors.New("the Lease ran out during the request")
 func (t *Term) Gate(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return &gate{t, next} })
-	if t.pause == 0 {
-		return config
-	}
-
-	dial := config.Dial
-	if dial == nil {
-		dial = (&net.Dialer{Timeout: 30 * time.Second, KeepAlive: 30 * time.Second}).DialContext // as in client-go
-	}
-	config.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return t.track(c), nil
-	}
 	return config
 }
 
@@ -55,6 +44,9 @@ func (g *gate) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	t, abort := g.term, func() { cancel(errOverdue) }
 	defer t.forget(&abort)
+	if t.pause > 0 { // a dialer of its own would keep client-go from sharing connections
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { t.track(got.Conn) }})
+	}
 	err := t.await(ctx, func() bool {
 		isOpen := t.until.IsZero() || time.Now().Before(t.until)
 		if isOpen {
@@ -96,30 +88,36 @@ func (b *body) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// track resets a connection when the term is no longer held. After an ordinary
-// close the kernel would go on sending the requests in its buffer.
-func (t *Term) track(c net.Conn) net.Conn {
-	reset := func() { // both calls fail only if it is closed already
-		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0)
-		}
-		_ = c.Close()
-	}
+// track has a connection that carries writes reset when the term is no longer held, or when its
+// client gives up on it. After an ordinary close the kernel would go on sending the requests in its buffer.
+func (t *Term) track(c net.Conn) {
+	c = innermost(c)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.aborts[&reset] = true
-	return &connection{c, t, &reset}
+	if !slices.Contains(t.connections, c) {
+		t.connections = slices.DeleteFunc(append(t.connections, c), func(c net.Conn) bool { return prepareReset(c) != nil })
+	}
 }
 
-type connection struct {
-	net.Conn
-	term  *Term
-	reset *func()
+// prepareReset fails for a connection that is closed.
+func prepareReset(c net.Conn) error {
+	if tcp, ok := c.(*net.TCPConn); ok {
+		return tcp.SetLinger(0)
+	}
+	return c.SetWriteDeadline(time.Time{})
 }
 
-// Close resets too, since the client may give up on a connection before the term does.
-func (c *connection) Close() error {
-	c.term.forget(c.reset)
-	(*c.reset)()
-	return nil
+// innermost unwraps TLS, and the wrapper by which client-go rotates credentials, whose type is not exported.
+func innermost(c net.Conn) net.Conn {
+	if secured, ok := c.(*tls.Conn); ok {
+		return innermost(secured.NetConn())
+	}
+	if wrapper := reflect.Indirect(reflect.ValueOf(c)); wrapper.Kind() == reflect.Struct {
+		if field := wrapper.FieldByName("Conn"); field.IsValid() && field.CanInterface() {
+			if inner, ok := field.Interface().(net.Conn); ok {
+				return innermost(inner)
+			}
+		}
+	}
+	return c
 }

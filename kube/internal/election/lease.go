@@ -3,6 +3,7 @@ package election
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
@@ -23,6 +24,8 @@ type note struct {
 	Renewed   int64  `json:"renewed"`
 	Pauses    bool   `json:"pauses,omitempty"`    // it outlasts an outage of the API server
 	Released  bool   `json:"released,omitempty"`  // its work has stopped
+	Stopping  bool   `json:"stopping,omitempty"`  // its work was told to stop, and may still do so
+	Overdue   bool   `json:"overdue,omitempty"`   // its work has not stopped in time
 	Successor string `json:"successor,omitempty"` // the pod that should follow
 }
 
@@ -55,8 +58,11 @@ func (e *Elector) write(ctx context.Context, lease *coordination.Lease, n note) 
 
 	lease = lease.DeepCopy()
 	lease.Spec.RenewTime = ptr.To(meta.NowMicro())
-	if n.Released {
+	if n.Released || n.Stopping {
 		lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = ptr.To(""), ptr.To[int32](1)
+	}
+	if n.Stopping || n.Overdue {
+		lease.Spec.LeaseDurationSeconds = ptr.To(int32(math.Ceil(e.config.notice().Seconds())))
 	}
 	n.Renewed, n.Pauses = lease.Spec.RenewTime.UnixMicro(), e.config.Pause > 0
 	text, err := json.Marshal(n)

@@ -48,7 +48,7 @@ func (e *Elector) acquire(ctx context.Context) error {
 		} else {
 			e.announce(seen.last, lease)
 			seen.update(lease, hasChanged, time.Now())
-			if left := e.waitFor(&seen) + e.deference(&seen) - time.Since(seen.since); left > 0 {
+			if left := e.announceWait(&seen) - time.Since(seen.since); left > 0 {
 				pause = min(pause, left)
 			} else if err = e.take(ctx, lease); err == nil {
 				return nil
@@ -77,7 +77,8 @@ type sighting struct {
 	isMissing bool
 	since     time.Time // unchanged since
 	readAt    time.Time
-	isBlind   bool // a read has failed after readAt
+	isBlind   bool   // a read has failed after readAt
+	logged    string // the reason of the wait
 }
 
 // update takes the result of a read. hasChanged is the word of the watch.
@@ -110,26 +111,42 @@ func isSameTerm(a, b *coordination.Lease) bool {
 	return holderOf(a) == holderOf(b) && a.Spec.AcquireTime.Equal(b.Spec.AcquireTime)
 }
 
+// announceWait returns how long the Lease must stay as it is, and logs each new reason for that.
+func (e *Elector) announceWait(s *sighting) time.Duration {
+	wait, reason := e.waitFor(s)
+	if more := e.deference(s); more > 0 {
+		wait, reason = wait+more, reason+"; other standbys go first, because of an order or a failed check"
+	}
+	if wait > 0 && reason != s.logged {
+		e.config.Logger.Info("Waiting for the Lease", "reason", reason, "wait", wait)
+	}
+	s.logged = reason
+	return wait
+}
+
 // waitFor returns how long the Lease must stay as it is, until nobody else works.
-func (e *Elector) waitFor(s *sighting) time.Duration {
+func (e *Elector) waitFor(s *sighting) (_ time.Duration, reason string) {
 	c := &e.config
 	if s.last == nil {
-		return 2 * c.RetryPeriod // if it was just deleted, its holder creates it again
+		return 2 * c.RetryPeriod, "it is missing; if it was just deleted, its holder creates it again"
 	}
 	duration := time.Duration(ptr.Deref(s.last.Spec.LeaseDurationSeconds, 0)) * time.Second
 	n, hasNote := noteOf(s.last)
 	switch holder := holderOf(s.last); {
 	case s.isMissing: // anybody may have held it last
-		return max(duration, c.LeaseDuration) + c.RenewDeadline
+		return max(duration, c.LeaseDuration) + c.RenewDeadline, "it was deleted, and its last holder may still work"
 	case holder == c.Lock.Identity(), holder == "" && n.Released:
-		return 0
+		return 0, "it is free"
+	case n.Stopping, n.Overdue:
+		return duration, "the work of its last holder may still be stopping"
+	case hasNote && holder == "":
+		return duration, "it was emptied, and its last holder may still work"
 	case hasNote:
-		return duration
-	case holder == "": // client-go releases without waiting for the work
-		return c.RetryPeriod
+		return duration, "it is held by " + holder
+	case holder == "":
+		return c.RetryPeriod, "a stock elector has released it, which does not wait for its work"
 	}
-	// With ReleaseOnCancel, client-go works on while it tries to release.
-	return duration + c.RenewDeadline
+	return duration + c.RenewDeadline, "it is held by the stock elector " + holderOf(s.last) + ", which works on while it tries to release"
 }
 
 // deference returns the head start of better standbys. It is bounded, so neither

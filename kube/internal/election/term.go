@@ -3,6 +3,7 @@ package election
 import (
 	"context"
 	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,8 @@ type Term struct {
 	changed chan struct{} // closed and replaced when until changes
 	err     error
 	aborts  map[*func()]bool // called when the term is no longer held
+
+	connections []net.Conn // closed then
 }
 
 func newTerm(pause time.Duration) *Term {
@@ -129,6 +132,10 @@ func (t *Term) abortLocked() {
 		(*abort)()
 	}
 	clear(t.aborts)
+	for _, c := range t.connections {
+		_ = c.Close() // it may be closed already
+	}
+	t.connections = nil
 }
 
 func (t *Term) forget(abort *func()) {

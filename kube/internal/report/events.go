@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"os"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/uuid"
@@ -27,7 +28,7 @@ func (r *Reporter) event(kind string, at time.Time, data object) object {
 	if data["session"] != nil {
 		subject += "/" + r.config.Component
 	} else {
-		data["incarnation"] = r.known.incarnation
+		data["incarnation"] = r.member.known.incarnation
 	}
 	data["candidate"] = r.config.Candidate
 	return object{
@@ -37,33 +38,42 @@ func (r *Reporter) event(kind string, at time.Time, data object) object {
 }
 
 // send stores all events or none, and returns the answer to the first.
-func (r *Reporter) send(ctx context.Context, events ...object) (ack, error) {
+func (m *member) send(ctx context.Context, events ...object) (ack, error) {
 	var acks []ack
-	if err := r.client.call(ctx, http.MethodPost, "/v1/events?wait=applied", events, &acks); err != nil {
+	if err := m.client.call(ctx, http.MethodPost, "/v1/events?wait=applied", events, &acks); err != nil {
 		return ack{}, err
 	}
 	if len(acks) != len(events) {
 		return ack{}, fmt.Errorf("%d answers to %d events", len(acks), len(events))
 	}
-	r.known.sequence = max(r.known.sequence, acks[len(acks)-1].Sequence)
+	m.known.sequence = max(m.known.sequence, acks[len(acks)-1].Sequence)
 	return acks[0], nil
 }
 
-func (r *Reporter) join(ctx context.Context) error {
+func (m *member) join(ctx context.Context) error {
 	var s standing
-	if err := r.client.call(ctx, http.MethodGet, r.path, nil, &s); err != nil {
+	if err := m.client.call(ctx, http.MethodGet, m.path, nil, &s); err != nil {
 		return err
 	}
-	if r.setPolicy(s.Policy); s.Policy.Election != external { // journald would name a leader that does not lead
-		return fmt.Errorf("the group %s has election: %s, and a Lease needs %s", r.config.Group, s.Policy.Election, external)
+	if m.setPolicy(s.Policy); s.Policy.Election != external { // journald would name a leader that does not lead
+		return fmt.Errorf("the group %s has election: %s, and a Lease needs %s", m.config.Group, s.Policy.Election, external)
 	}
-	answer, err := r.send(ctx, r.event("join", time.Now(), object{"components": []string{r.config.Component}}))
-	r.known.joined = answer.Sequence
+	var components []string
+	for _, r := range m.reporters {
+		components = append(components, r.config.Component)
+	}
+	host, _ := os.Hostname() // without one, it is drained by its name
+	labels := object{"host": cmp.Or(m.config.Getenv("NODE_NAME"), host)}
+	answer, err := m.send(ctx, m.reporters[0].event("join", time.Now(), object{"components": components, "labels": labels}))
+	m.known.joined = answer.Sequence
+	for _, r := range m.reporters {
+		r.known.joined = cmp.Or(r.known.joined, answer.Sequence)
+	}
 	return err
 }
 
 func (r *Reporter) grant(ctx context.Context) error {
-	answer, err := r.send(ctx, r.termEvents()...)
+	answer, err := r.member.send(ctx, r.termEvents()...)
 	if err == nil && answer.Verdict != "applied" && answer.Verdict != "duplicate" {
 		r.config.Logger.Error(nil, "journald does not accept the term", "verdict", answer.Verdict, "reason", answer.Reason)
 	}
@@ -103,7 +113,7 @@ func (r *Reporter) reportHealth(ctx context.Context) error {
 		}
 		events = append(events, r.event("health", run.at, data))
 	}
-	if _, err := r.send(ctx, events...); err != nil {
+	if _, err := r.member.send(ctx, events...); err != nil {
 		return err
 	}
 	r.health.markReported(runs)
@@ -115,15 +125,21 @@ func (r *Reporter) farewell(hasStopped bool, failure error) (events []object) {
 	if r.order.Load() != nil {
 		reason = "yielded"
 	}
-	end := "revoke"
 	if failure != nil {
-		end, reason = "release", "failed: "+reasonOf(failure) // the term stays open for as long as its Lease
+		reason = "failed: " + reasonOf(failure)
 	}
-	if hasStopped || (failure != nil && r.config.IsHeld()) {
+	end, isLast := "revoke", len(r.member.reporters) == 0
+	if !hasStopped {
+		end = "release" // the term stays open for as long as its Lease
+	}
+	if hasStopped || ((failure != nil || !isLast) && r.config.IsHeld()) {
 		if r.known.granted == 0 {
 			events = r.termEvents()
 		}
 		events = append(events, r.event(end, time.Now(), object{"session": r.known.session, "reason": reason}))
+	}
+	if !isLast {
+		return events
 	}
 	return append(events, r.event("leave", time.Now(), object{"reason": reason}))
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 const (
 	minCheckTimeout = 5 * time.Second
+	recheckEvery    = time.Second // a check that has not passed
 	maxName         = 128
 	maxReason       = 1024
 )
@@ -18,19 +20,28 @@ const (
 // Check returns an error if the process is not fit to lead.
 type Check func(context.Context) error
 
+// NotReady wraps the error of a readiness check. That may depend on leading, or on a slow start.
+// So it counts only after the check has passed in the present role, as a standby or as the leader.
+type NotReady struct{ Err error }
+
+func (e NotReady) Error() string { return e.Err.Error() }
+
 // health keeps only the newest run of each check, so that journald never acts on
 // a failure that ended during an outage.
 type health struct {
-	changed func()
+	changed             func()
+	configured, elected chan struct{} // closed at those events
 
 	mu        sync.Mutex
 	period    time.Duration
+	electedAt time.Time
 	threshold int // passing runs that the journal needs
 	checks    map[string]*checkState
 }
 
 type checkState struct {
 	newest   checkRun
+	passedAt time.Time
 	reported uint64 // number of a run
 	passes   int    // reported in a row
 }
@@ -42,34 +53,57 @@ type checkRun struct {
 	err    error
 }
 
+func newHealth(changed func()) *health {
+	return &health{checks: map[string]*checkState{}, changed: changed, configured: make(chan struct{}), elected: make(chan struct{})}
+}
+
+func (h *health) noteElection() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.electedAt = time.Now()
+	close(h.elected)
+}
+
 func (h *health) configure(period time.Duration, threshold int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.period == 0 {
+		close(h.configured)
+	}
 	h.period, h.threshold = period, threshold
 }
 
 // run repeats a check. One that hangs keeps failing, and is not started again.
 func (h *health) run(ctx context.Context, name string, check Check) {
+	select {
+	case <-h.configured:
+	case <-ctx.Done():
+	}
 	var result chan error
-	for ctx.Err() == nil {
+	for elected := h.elected; ctx.Err() == nil; {
 		h.mu.Lock()
-		next, timeout := time.After(h.period), max(h.period, minCheckTimeout)
+		began, period, timeout := time.Now(), h.period, max(h.period, minCheckTimeout)
 		h.mu.Unlock()
 		if result == nil {
 			result = make(chan error, 1)
 			go probe(ctx, check, timeout, result)
 		}
 
+		err := fmt.Errorf("no result within %s", timeout)
 		select {
-		case err := <-result:
+		case err = <-result:
 			result = nil
-			h.record(nameOf(name), err)
 		case <-time.After(timeout):
-			h.record(nameOf(name), fmt.Errorf("no result within %s", timeout))
 		case <-ctx.Done():
+			return
+		}
+		if !h.record(name, began, err) {
+			period = min(period, recheckEvery)
 		}
 		select {
-		case <-next:
+		case <-time.After(period - time.Since(began)):
+		case <-elected:
+			elected = nil
 		case <-ctx.Done():
 		}
 	}
@@ -87,7 +121,8 @@ func probe(ctx context.Context, check Check, timeout time.Duration, result chan<
 	result <- check(ctx)
 }
 
-func (h *health) record(name string, err error) {
+// record reports whether the check passes in the present role. Failures count once in a period, however often it runs.
+func (h *health) record(name string, at time.Time, err error) (isSettled bool) {
 	defer h.changed()
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,7 +130,17 @@ func (h *health) record(name string, err error) {
 		h.checks[name] = &checkState{}
 	}
 	c := h.checks[name]
-	c.newest = checkRun{name, c.newest.number + 1, time.Now(), err}
+	if err == nil {
+		c.passedAt = at
+	}
+	hasPassed := c.passedAt.After(h.electedAt.Add(recheckEvery / 2)) // the work starts a moment after the election
+	switch wasFailing := c.newest.err != nil; {
+	case errors.As(err, new(NotReady)) && !hasPassed && !wasFailing:
+	case err != nil && wasFailing && at.Sub(c.newest.at) < h.period:
+	default:
+		c.newest = checkRun{name, c.newest.number + 1, at, err}
+	}
+	return err == nil && hasPassed
 }
 
 func (h *health) isFailing() bool {

@@ -23,6 +23,7 @@ type standing struct {
 	Health      string            `json:"health"`
 	Policy      policy            `json:"policy"`
 	StandBack   map[string]string `json:"standBack"`
+	Called      uint64            `json:"called"`
 	Terms       []struct {
 		Component string `json:"component"`
 		Session   string `json:"session"`
@@ -50,14 +51,10 @@ type policy struct {
 
 // membership is what the journal has acknowledged of one incarnation.
 type membership struct {
-	incarnation, session string
-
-	// repeatedAt is set if the journal has refused or closed the term. It needs a report
-	// that is newer than that of the leader which it shows.
-	repeatedAt time.Time
-
-	joined, granted uint64 // sequences of these records, or 0
-	sequence        uint64 // standings before it are outdated
+	incarnation string
+	joined      uint64 // sequence of that record, or 0
+	sequence    uint64 // standings before it are outdated
+	called      uint64 // the last call for a heartbeat that it has answered
 
 	revision      uint64 // of the heartbeat's key
 	hasHadKey     bool
@@ -65,21 +62,57 @@ type membership struct {
 	doubts        int // heartbeats in a row at which the journal has disagreed
 }
 
-func newMembership() membership { return membership{incarnation: newID(), session: newID()} }
+// termReport is what the journal has acknowledged of one election.
+type termReport struct {
+	session string
 
-func (r *Reporter) setPolicy(p policy) {
-	r.policy = p
-	r.health.configure(max(p.Health.Period.Duration, minRetry), p.Health.SuccessThreshold)
+	// repeatedAt is set if the journal has refused or closed the term. It needs a report
+	// that is newer than that of the leader which it shows.
+	repeatedAt time.Time
+
+	joined, granted uint64 // sequences of the first join for it and of its grant, or 0
+	isShown         bool   // the last standing has agreed
+}
+
+func (m *member) setPolicy(p policy) {
+	m.policy = p
+	for _, r := range m.reporters {
+		r.health.configure(max(p.Health.Period.Duration, minRetry), p.Health.SuccessThreshold)
+	}
 }
 
 // apply follows the orders in a standing. It reports whether the journal agrees
 // with this process.
-func (r *Reporter) apply(s *standing) (agrees bool) {
-	if s.Sequence < r.known.sequence || !s.Joined || s.Incarnation != r.known.incarnation {
-		return false
+func (m *member) apply(s *standing) (agrees bool) {
+	isCurrent := s.Sequence >= m.known.sequence && s.Joined && s.Incarnation == m.known.incarnation
+	if agrees = isCurrent; isCurrent {
+		m.known.sequence = s.Sequence
+		m.setPolicy(s.Policy)
+		if s.Called > m.known.called {
+			m.known.called, m.known.nextHeartbeat = s.Called, time.Time{}
+		}
 	}
-	r.known.sequence = s.Sequence
-	r.setPolicy(s.Policy)
+	for _, r := range m.reporters {
+		r.known.isShown = isCurrent && r.apply(s)
+		agrees = agrees && r.known.isShown
+	}
+	return agrees
+}
+
+// startOver gives the process a new name, and also each term that the journal lacks.
+func (m *member) startOver() {
+	m.known, m.patience = membership{incarnation: newID()}, min(2*m.patience, maxPatience)
+	for _, r := range m.reporters {
+		if r.known.isShown {
+			continue
+		}
+		if r.known = (termReport{session: newID()}); r.config.IsHeld() {
+			r.known.repeatedAt = time.Now()
+		}
+	}
+}
+
+func (r *Reporter) apply(s *standing) (agrees bool) {
 	if s.Health == "unknown" {
 		r.health.reportAgain()
 	}
@@ -108,37 +141,34 @@ func (r *Reporter) apply(s *standing) (agrees bool) {
 	return !r.config.IsHeld()
 }
 
-func (r *Reporter) heartbeat(ctx context.Context) error {
-	s, err := r.renewKey(ctx)
+func (m *member) heartbeat(ctx context.Context) error {
+	s, err := m.renewKey(ctx)
 	if err != nil {
 		return fmt.Errorf("send a heartbeat: %w", err)
 	}
-	interval := min(r.policy.Lease.RenewEvery.Duration, r.policy.Health.StaleAfter.Duration/3)
-	r.known.nextHeartbeat = time.Now().Add(max(interval, minRetry))
+	interval := min(m.policy.Lease.RenewEvery.Duration, m.policy.Health.StaleAfter.Duration/3)
+	m.known.nextHeartbeat = time.Now().Add(max(interval, minRetry))
 
 	// A server that lags catches up. If the journal keeps disagreeing, it was
 	// restored or has closed the term, and only new names are accepted.
-	if r.apply(s) {
-		r.known.doubts, r.patience = 0, minPatience
-	} else if r.known.doubts++; r.known.doubts >= r.patience {
-		r.config.Logger.Info("The journal lacks this process or its term, so both are reported again")
-		r.known, r.patience = newMembership(), min(2*r.patience, maxPatience)
-		if r.config.IsHeld() {
-			r.known.repeatedAt = time.Now()
-		}
+	if m.apply(s) {
+		m.known.doubts, m.patience = 0, minPatience
+	} else if m.known.doubts++; m.known.doubts >= m.patience {
+		m.config.Logger.Info("The journal lacks this process or its term, so both are reported again")
+		m.startOver()
 	}
 	return nil
 }
 
-func (r *Reporter) renewKey(ctx context.Context) (_ *standing, err error) {
+func (m *member) renewKey(ctx context.Context) (_ *standing, err error) {
 	var answer struct {
 		Revision uint64   `json:"revision"`
 		Standing standing `json:"standing"`
 	}
 	for range 2 {
-		key := object{"incarnation": r.known.incarnation, "revision": r.known.revision}
-		if err = r.client.call(ctx, http.MethodPut, r.path+"/alive?standing=true", key, &answer); err == nil {
-			r.known.revision, r.known.hasHadKey = answer.Revision, true
+		key := object{"incarnation": m.known.incarnation, "revision": m.known.revision}
+		if err = m.client.call(ctx, http.MethodPut, m.path+"/alive?standing=true", key, &answer); err == nil {
+			m.known.revision, m.known.hasHadKey = answer.Revision, true
 			return &answer.Standing, nil
 		}
 		var conflict *problem
@@ -146,10 +176,10 @@ func (r *Reporter) renewKey(ctx context.Context) (_ *standing, err error) {
 			break
 		}
 		// Only the process that has joined last takes the key from another.
-		if other := conflict.Found.Incarnation; other != "" && other != r.known.incarnation && r.known.hasHadKey {
-			return nil, fmt.Errorf("another elector reports as %s in the group %s", r.config.Candidate, r.config.Group)
+		if other := conflict.Found.Incarnation; other != "" && other != m.known.incarnation && m.known.hasHadKey {
+			return nil, fmt.Errorf("another elector reports as %s in the group %s", m.config.Candidate, m.config.Group)
 		}
-		r.known.revision = conflict.Found.Revision
+		m.known.revision = conflict.Found.Revision
 	}
 	return nil, err
 }

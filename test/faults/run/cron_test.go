@@ -36,7 +36,7 @@ func TestThreeCronDaemons(t *testing.T) {
 		tabs := t.TempDir()
 		line := fmt.Sprintf("* * * * * %s --name host-%d -- %s\n", strings.Join(u.command("run shop/backup --once-per 1m").Args, " "), i, job)
 		require.NoError(t, os.WriteFile(filepath.Join(tabs, "root"), []byte(line), 0o600))
-		daemon := exec.CommandContext(t.Context(), "busybox", "crond", "-f", "-d", "8", "-c", tabs)
+		daemon := exec.CommandContext(t.Context(), "busybox", "crond", "-f", "-L", "/dev/stderr", "-c", tabs)
 		daemon.Env = u.env
 		daemons = append(daemons, start(t, daemon))
 	}

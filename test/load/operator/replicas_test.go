@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	typed "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
@@ -74,6 +75,11 @@ func (d *deployment) startWith(config *rest.Config, flags string) *replica {
 	t := d.t
 	r := &replica{t: t, name: fmt.Sprint("billing-", len(d.replicas)+1), sick: filepath.Join(t.TempDir(), "sick"), ended: make(chan struct{})}
 	r.cmd = exec.Command(operator, append(strings.Fields(flags), "-namespace", d.namespace, "-sick", r.sick)...)
+	if flags == underRun {
+		const work = `trap 'echo stop $(date +%s%N) 0; exit' TERM; echo start $(date +%s%N) $JOURNALD_EPOCH; sleep 600 & wait`
+		r.cmd = exec.Command(program.Command(t.Context()).Path, "run", d.namespace+"/leases/billing", "--lease", "billing",
+			"--kubeconfig", d.kubeconfig(config), "--", "sh", "-c", work)
+	}
 	r.cmd.Env = append(d.env(r.name), "POD_NAME="+r.name, "KUBECONFIG="+testenv.Kubeconfig(t, config))
 	r.cmd.Stdout, r.cmd.Stderr = &r.out, &r.log
 	testenv.Leash(r.cmd)
@@ -85,8 +91,20 @@ func (d *deployment) startWith(config *rest.Config, flags string) *replica {
 	}()
 	t.Cleanup(r.kill)
 	d.replicas = append(d.replicas, r)
-	patiently.Until(t, r.name+" contends", func() bool { return r.log.Contains("to acquire leader lease") })
+	patiently.Until(t, r.name+" contends", func() bool { return r.log.Contains("to acquire leader lease") || r.log.Contains("standing by") })
 	return r
+}
+
+// underRun takes the place of an operator's flags for `journald run --lease`.
+const underRun = "run"
+
+func (d *deployment) kubeconfig(config *rest.Config) string {
+	path := testenv.Kubeconfig(d.t, config)
+	file, err := clientcmd.LoadFromFile(path)
+	require.NoError(d.t, err)
+	file.Contexts[file.CurrentContext].Namespace = d.namespace
+	require.NoError(d.t, clientcmd.WriteToFile(*file, path))
+	return path
 }
 
 // said returns the time and the token of the first line of a kind.

@@ -13,6 +13,7 @@ import (
 
 	core "k8s.io/api/core/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	typed "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
@@ -27,6 +28,8 @@ import (
 
 type operator struct {
 	namespace, sick                      string
+	second                               string
+	early, crashes, readyIfElected       bool
 	plain, stock, release, writes, stuck bool
 	lease, renew, retry, pause           time.Duration
 }
@@ -42,6 +45,10 @@ func main() {
 	flag.BoolVar(&o.stuck, "stuck", false, "the work never stops")
 	flag.DurationVar(&o.lease, "lease", 15*time.Second, "LeaseDuration; the other times are in the usual proportion")
 	flag.DurationVar(&o.pause, "pause", 0, "PauseFor")
+	flag.BoolVar(&o.early, "early", false, "OnStartedLeading returns at once, and the work needs a second to stop")
+	flag.BoolVar(&o.crashes, "crashes", false, "the manager's work fails")
+	flag.BoolVar(&o.readyIfElected, "ready-if-elected", false, "readyz passes only in the leader")
+	flag.StringVar(&o.second, "second", "", "another Lease of the plain elector, without work")
 	flag.Parse()
 	o.renew, o.retry = o.lease*2/3, o.lease*2/15
 	ctrl.SetLogger(klog.Background())
@@ -77,6 +84,9 @@ func (o *operator) work(ctx context.Context, token uint64, c client.Client) {
 		time.Sleep(o.retry / 4)
 	}
 	<-ctx.Done()
+	if o.early {
+		time.Sleep(time.Second)
+	}
 	if o.stuck {
 		select {}
 	}
@@ -107,10 +117,19 @@ func (o *operator) runManager(ctx context.Context) (err error) {
 		return err
 	}
 	err = errors.Join(
-		mgr.AddReadyzCheck("disk", func(r *http.Request) error { return o.check(r.Context()) }),
+		mgr.AddReadyzCheck("disk", func(r *http.Request) error {
+			if o.readyIfElected && ctrljournal.Token(mgr) == 0 {
+				return errors.New("not elected")
+			}
+			return o.check(r.Context())
+		}),
 		mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
 			if err := ctrljournal.AwaitLease(ctx, mgr); err != nil {
 				return err
+			}
+			if o.crashes {
+				time.Sleep(o.retry)
+				return errors.New("no such table")
 			}
 			o.work(ctx, ctrljournal.Token(mgr), mgr.GetClient())
 			return nil
@@ -122,15 +141,30 @@ func (o *operator) runManager(ctx context.Context) (err error) {
 }
 
 func (o *operator) runElector(ctx context.Context) error {
+	var tasks wait.Group
+	defer tasks.Wait()
+	if o.second != "" {
+		tasks.Start(func() { o.elect(ctx, o.second, func(ctx context.Context) { <-ctx.Done() }) })
+	}
+	work := func(ctx context.Context) { o.work(ctx, leaselock.Token(ctx), nil) }
+	if o.early {
+		o.elect(ctx, "billing", func(ctx context.Context) { tasks.StartWithContext(ctx, work) })
+	} else {
+		o.elect(ctx, "billing", work)
+	}
+	return nil
+}
+
+func (o *operator) elect(ctx context.Context, lease string, work func(context.Context)) {
 	config := leaderelection.LeaderElectionConfig{
 		Lock: &resourcelock.LeaseLock{
-			LeaseMeta:  meta.ObjectMeta{Namespace: o.namespace, Name: "billing"},
+			LeaseMeta:  meta.ObjectMeta{Namespace: o.namespace, Name: lease},
 			Client:     typed.NewForConfigOrDie(ctrl.GetConfigOrDie()),
 			LockConfig: resourcelock.ResourceLockConfig{Identity: os.Getenv("POD_NAME")},
 		},
 		LeaseDuration: o.lease, RenewDeadline: o.renew, RetryPeriod: o.retry, ReleaseOnCancel: o.release,
 		Callbacks: leaderelection.LeaderCallbacks{
-			OnStartedLeading: func(ctx context.Context) { o.work(ctx, leaselock.Token(ctx), nil) },
+			OnStartedLeading: work,
 			OnStoppedLeading: func() {},
 			OnNewLeader:      func(identity string) { say("sees:"+identity, 0) },
 		},
@@ -140,5 +174,4 @@ func (o *operator) runElector(ctx context.Context) error {
 	} else {
 		leaselock.RunOrDie(ctx, config, leaselock.WithCheck("disk", o.check))
 	}
-	return nil
 }
