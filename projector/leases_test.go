@@ -465,8 +465,8 @@ func TestSilentHolderLosesLease(t *testing.T) {
 			rules.Lease.Duration, rules.Health.SilentLeader = policy.Duration(time.Hour), policy.Yield
 			h.policy(rules)
 			h.health("k1", "pass", 1)
-			h.health("k2", "pass", 1)
 			h.report("rest", &journal.Transfer{To: "k2", Order: order()})
+			h.health("k2", "pass", 1)
 			require.NotNil(t, h.term(core).Yield)
 			h.advance(time.Minute)
 			if alone {

@@ -94,7 +94,7 @@ func (w *world) checkElection(r *journal.Record, result view.Result) {
 		switch {
 		case d.Decision == nil: // the holder itself has revoked the term
 			delete(w.heartbeats.confirmedHolders, sessionKey{c.Name, d.Session})
-		case result.Verdict == view.Applied && w.hasCandidate(c.Name):
+		case result.Verdict == view.Applied && w.hasCandidate(c.Name) && !c.IsJob():
 			w.awaitsGrant = c.Name
 		}
 	case *journal.Confirm:

@@ -167,7 +167,7 @@ func (g *Group) downSince(c *Component) time.Time {
 // isMissedWithoutAddress reports whether nobody has taken the component down on purpose: its address
 // never arrived in time, or the policy has removed it after a failure.
 func (g *Group) isMissedWithoutAddress(c *Component) bool {
-	if c.HasEnded() || c.FromObserver() || policy.IsTemporary(c.Name) || g.hasObservedLeader(c) {
+	if c.HasEnded() || c.IsJob() || c.FromObserver() || policy.IsTemporary(c.Name) || g.hasObservedLeader(c) {
 		return false
 	}
 	if c.Intent == nil {

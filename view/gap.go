@@ -156,7 +156,11 @@ func (f *recordApplier) noteFirstCandidate(components []string) {
 
 // stopTermsAtLeave ends the work of a candidate that has left with open terms.
 func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
-	for _, c := range f.group.index.componentsLedBy(k.Name) {
+	led := f.group.index.componentsLedBy(k.Name)
+	if journal.IsFailure(reason) { // the first one counts for rule FailingTerms, and the index has no fixed order
+		led = slices.SortedFunc(slices.Values(led), func(a, b *Component) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	}
+	for _, c := range led {
 		f.stopWork(c, f.occurredAt)
 		if c.Term.Incarnation == k.Incarnation {
 			f.noteStopReason(c, reason)

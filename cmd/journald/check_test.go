@@ -108,7 +108,7 @@ func TestAlertSeverity(t *testing.T) {
 			compared++
 		}
 	}
-	require.Equal(t, 13, compared)
+	require.Equal(t, 16, compared)
 }
 
 func TestCheckOfAStartingServer(t *testing.T) {

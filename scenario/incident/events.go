@@ -142,7 +142,11 @@ func joinArguments(d *journal.Join) yamlMap {
 	o := candidateArguments(d.Candidate, d.Incarnation).
 		append("components", d.Components).
 		addIfSet("address", d.Address).
-		addIfSet("priority", d.Priority)
+		addIfSet("priority", d.Priority).
+		addIfSet("stopWithin", d.StopWithin).
+		addIfSet("job", d.Job).
+		addIfSet("oncePer", d.OncePer).
+		addIfSet("defers", d.Defers && d.Lapsed == 0) // a run has other sequences
 	if len(d.Labels) > 0 {
 		o = o.append("labels", anyMap(d.Labels))
 	}

@@ -78,6 +78,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 		"a-candidate-that-lives-again-is-elected",
 		"a-slow-stop-costs-no-other-leader",
 		"a-transfer-goes-before-a-confirm-timeout",
+		"a-transfer-passes-over-a-dead-standby",
 		"a-transfer-waits-for-a-projector",
 		"all-were-down-and-one-is-back",
 		"an-expired-order-delays-no-confirm-timeout",
@@ -302,6 +303,10 @@ func expectedDecisionsIn(t *testing.T, file []byte) []string {
 	return all
 }
 
+// The recorded journal has older rules, and a leaderlessAfter below its lease. So a run adds
+// NoLeader to the revoke and the grant of each of its expired terms.
+const newAlerts = 3
+
 // All effective decisions are expected, although other events arrived between
 // them.
 func TestDecisionsAmongOtherEvents(t *testing.T) {
@@ -309,9 +314,9 @@ func TestDecisionsAmongOtherEvents(t *testing.T) {
 	f, err := Write(t.Context(), records, Options{Group: "man", Name: "a"})
 	require.NoError(t, err)
 	all := expectedDecisionsIn(t, f.Text)
-	require.Len(t, all, len(describeDecisions(records)), "%s", f.Text)
+	require.Len(t, all, len(describeDecisions(records))-2*newAlerts, "%s", f.Text)
 	for _, d := range []string{
-		"grant c3 node-1", "yield node-2", "revoke yielded", "revoke expired", "stale node-2",
+		"grant c3 node-1", "yield node-2", "revoke yielded", "stale node-2",
 		"yield node-3", "grant c1 node-3", "alert c2 NoLeader",
 	} {
 		require.Contains(t, all, d, "%s", f.Text)
@@ -327,7 +332,7 @@ func TestDecisionsAmongOtherEvents(t *testing.T) {
 func TestDecisionsOfRunOnlyAreIsolated(t *testing.T) {
 	f, err := Write(t.Context(), recordedJournal(t), Options{Group: "man", Name: "a"})
 	require.NoError(t, err)
-	require.Equal(t, 3, f.Weakened, "%s", f.Text)
+	require.Equal(t, 3+newAlerts, f.Weakened, "%s", f.Text)
 	require.Contains(t, string(f.Text), `
   # This version differs from the journal, which has: decisions: []
   - expect:
@@ -416,6 +421,6 @@ func TestRangeStartsDuringIncident(t *testing.T) {
 			From:  replay.Position{Sequence: from},
 		})
 		require.NoError(t, err, name)
-		require.Equal(t, 3, f.Weakened, "%s: %s", name, f.Text)
+		require.Equal(t, 3+newAlerts, f.Weakened, "%s: %s", name, f.Text)
 	}
 }

@@ -358,7 +358,7 @@ func (inf *faultInference) inferFromNoLeader(i int, r *journal.Record, d *journa
 		return
 	}
 	if !d.Renewed.IsZero() {
-		inf.addSilence(i, c.Term.Candidate, d.Renewed)
+		inf.addSilence(i, c.Term.Candidate, laterTime(d.Renewed, c.Term.Since))
 	} else if !feature.Downtime.In(v.Rules()) {
 		inf.addSilence(i, c.Term.Candidate, r.Time.Add(-time.Duration(g.Policy.LeaderlessAfter+g.Policy.Lease.Duration)))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // This file is a small YAML writer for generated scenarios. People read and
@@ -51,6 +52,15 @@ func (o yamlMap) addIfSet(key string, value any) yamlMap {
 		if v == 0 {
 			return o
 		}
+	case bool:
+		if !v {
+			return o
+		}
+	case policy.Duration:
+		if v == 0 {
+			return o
+		}
+		value = v.String()
 	case uint64:
 		if v == 0 {
 			return o
