@@ -3,16 +3,16 @@ package k8s
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
 // collection is a selection of objects whose Go type is T.
@@ -91,27 +91,23 @@ func (c collection[T]) list(ctx context.Context, visit func(*T)) (revision strin
 
 // mirror calls changed with all objects that keep selects, by namespace/name, and
 // again after each change of one, until ctx ends. The map is only valid in the call.
+// After a failure it passes nil.
 func (c collection[T]) mirror(ctx context.Context, keep func(*T) bool, changed func(map[string]*T)) {
-	const minWait, maxWait = 250 * time.Millisecond, 10 * time.Second
-	for ctx.Err() == nil {
-		hasWarned := false
-		for range retry.Backoff(ctx, minWait, maxWait) {
-			start := time.Now()
-			err := c.listAndWatch(ctx, keep, changed)
-			if err != nil && ctx.Err() == nil && !hasWarned {
-				c.client.opts.Logger.WarnContext(ctx, "failed to watch for Services that follow a leader", "namespace", c.namespace, "error", err)
-				hasWarned = true
-			}
-			if time.Since(start) > 2*maxWait {
-				break
-			}
-		}
+	m := &mirror[T]{collection: c, keep: keep, changed: changed}
+	loop := kubeclient.Loop[T]{
+		Name: c.resource, StableAfter: healthyWatch,
+		List: m.load, Open: m.watch, Decode: kubeclient.JSON[T], Handle: m.handle, Failed: m.noteFailure,
 	}
+	loop.Run(ctx)
 }
 
 // signal tells of the start of a watch, and of each change.
 func (c collection[T]) signal(ctx context.Context, changes chan<- struct{}) {
-	c.mirror(ctx, func(*T) bool { return true }, func(map[string]*T) { wake(changes) })
+	c.mirror(ctx, func(*T) bool { return true }, func(objects map[string]*T) {
+		if objects != nil {
+			wake(changes)
+		}
+	})
 }
 
 func wake(c chan<- struct{}) {
@@ -121,44 +117,56 @@ func wake(c chan<- struct{}) {
 	}
 }
 
-func (c collection[T]) listAndWatch(ctx context.Context, keep func(*T) bool, changed func(map[string]*T)) error {
-	kept := map[string]*T{}
-	update := func(object *T, exists bool) (isNews bool) {
-		meta := any(object).(metav1.Object)
-		key := meta.GetNamespace() + "/" + meta.GetName()
-		wasKept := kept[key] != nil
-		if delete(kept, key); exists && keep(object) {
-			kept[key] = object
-		}
-		return wasKept || kept[key] != nil
-	}
-	release, err := c.client.acquireWatchSlot(ctx)
-	if err != nil {
-		return err
-	}
-	revision, err := c.list(ctx, func(object *T) { update(object, true) })
-	if release(); err != nil {
-		return err
-	}
-	changed(kept)
+// mirror is the state of [collection.mirror].
+type mirror[T any] struct {
+	collection[T]
+	keep      func(*T) bool
+	changed   func(map[string]*T)
+	kept      map[string]*T
+	hasWarned bool
+}
 
-	stream, err := c.query().Param("watch", "true").Param("resourceVersion", revision).Stream(c.client.withLogger(ctx))
+func (m *mirror[T]) update(object *T, exists bool) (isNews bool) {
+	meta := any(object).(metav1.Object)
+	key := meta.GetNamespace() + "/" + meta.GetName()
+	wasKept := m.kept[key] != nil
+	if delete(m.kept, key); exists && m.keep(object) {
+		m.kept[key] = object
+	}
+	return wasKept || m.kept[key] != nil
+}
+
+func (m *mirror[T]) load(ctx context.Context) (uint64, error) {
+	release, err := m.client.acquireWatchSlot(ctx)
 	if err != nil {
-		return fmt.Errorf("watch %s: %w", c.resource, err)
+		return 0, err
 	}
-	defer stream.Close()
-	for events := json.NewDecoder(stream); ; {
-		var event struct {
-			Type   string `json:"type"`
-			Object T      `json:"object"`
-		}
-		switch err := events.Decode(&event); {
-		case errors.Is(err, io.EOF), event.Type == "ERROR": // it has timed out, or its revision is too old
-			return nil
-		case err != nil:
-			return fmt.Errorf("watch %s: %w", c.resource, err)
-		case update(&event.Object, event.Type != "DELETED"):
-			changed(kept)
-		}
+	m.kept = map[string]*T{}
+	revision, err := m.list(ctx, func(object *T) { m.update(object, true) })
+	if release(); err != nil {
+		return 0, err
 	}
+	m.changed(m.kept)
+	return parseRevision(revision)
+}
+
+func (m *mirror[T]) watch(ctx context.Context, revision uint64) (io.ReadCloser, error) {
+	return m.client.timeouts.OpenWatch(m.client.withLogger(ctx), m.query(), revision)
+}
+
+func (m *mirror[T]) handle(e *kubeclient.Event[T]) {
+	if e.Type != watch.Bookmark && m.update(&e.Object, e.Type != watch.Deleted) {
+		m.changed(m.kept)
+	}
+}
+
+// noteFailure lets the end of a stable watch pass, since the next list tells more.
+func (m *mirror[T]) noteFailure(ctx context.Context, err error, wasStable bool, backoff time.Duration) time.Duration {
+	if !wasStable && !m.hasWarned {
+		m.client.opts.Logger.WarnContext(ctx, "failed to watch for Services that follow a leader", "namespace", m.namespace, "error", err)
+	}
+	if m.hasWarned = !wasStable; !wasStable {
+		m.changed(nil)
+	}
+	return backoff
 }

@@ -27,6 +27,9 @@ const (
 	// digestAnnotation tells a slice that somebody has edited, which is drift,
 	// from one whose pod has changed.
 	digestAnnotation = "leadership-journal.io/digest"
+
+	// labelsAnnotation has the keys of the labels that were copied from the Service.
+	labelsAnnotation = "leadership-journal.io/labels"
 )
 
 func sliceName(service string, family corev1.IPFamily) string {
@@ -53,6 +56,7 @@ type route struct {
 	subject subject
 	leader  *journal.LeaderInfo // nil if the slices name none
 	pod     *corev1.Pod         // nil if they have no endpoint
+	podUID  string              // to which the term is bound, also when that pod is gone
 }
 
 // slice returns the slice for a family, with the foreign metadata of old, which may be nil.
@@ -65,6 +69,7 @@ func (r *route) slice(family corev1.IPFamily, old *discoveryv1.EndpointSlice) *d
 	s.OwnerReferences = []metav1.OwnerReference{
 		{APIVersion: "v1", Kind: "Service", Name: r.service.Name, UID: r.service.UID, Controller: new(true)},
 	}
+	r.copyLabels(s)
 	metav1.SetMetaDataLabel(&s.ObjectMeta, discoveryv1.LabelServiceName, r.service.Name)
 	s.Labels[discoveryv1.LabelManagedBy] = sliceManager
 	if delete(s.Labels, corev1.IsHeadlessService); r.service.Spec.ClusterIP == corev1.ClusterIPNone {
@@ -80,6 +85,7 @@ func (r *route) slice(family corev1.IPFamily, old *discoveryv1.EndpointSlice) *d
 		SequenceAnnotation:  strconv.FormatUint(r.doc.Sequence, 10),
 		ProjectorAnnotation: strconv.FormatUint(r.doc.Projector, 10),
 		digestAnnotation:    digestOf(s),
+		podAnnotation:       r.podUID,
 	})
 	delete(s.Annotations, SessionAnnotation)
 	delete(s.Annotations, AddressAnnotation)
@@ -87,6 +93,17 @@ func (r *route) slice(family corev1.IPFamily, old *discoveryv1.EndpointSlice) *d
 		s.Annotations[SessionAnnotation], s.Annotations[AddressAnnotation] = r.leader.Session, r.leader.Address
 	}
 	return s
+}
+
+// copyLabels gives a slice the labels of its Service, as Kubernetes does. Those that others have added stay.
+func (r *route) copyLabels(s *discoveryv1.EndpointSlice) {
+	for key := range strings.FieldsSeq(s.Annotations[labelsAnnotation]) {
+		delete(s.Labels, key)
+	}
+	for key, value := range r.service.Labels {
+		metav1.SetMetaDataLabel(&s.ObjectMeta, key, value)
+	}
+	metav1.SetMetaDataAnnotation(&s.ObjectMeta, labelsAnnotation, strings.Join(slices.Sorted(maps.Keys(r.service.Labels)), " "))
 }
 
 // address returns "" for a pod that has ended, since another may have its address.
@@ -163,7 +180,7 @@ func isSameSlice(have, want *discoveryv1.EndpointSlice) bool {
 	return have != nil && digestOf(have) == digestOf(want) && maps.Equal(have.Labels, want.Labels) &&
 		slices.ContainsFunc(have.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == want.OwnerReferences[0].UID }) &&
 		isSame(SubjectAnnotation) && isSame(SequenceAnnotation) && isSame(digestAnnotation) &&
-		isSame(SessionAnnotation) && isSame(AddressAnnotation)
+		isSame(SessionAnnotation) && isSame(AddressAnnotation) && isSame(podAnnotation) && isSame(labelsAnnotation)
 }
 
 // sliceEntry returns the leader that a slice names, or where an edited one leads.

@@ -3,24 +3,19 @@ package k8s
 import (
 	"context"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"k8s.io/apimachinery/pkg/watch"
 
-	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/projector"
 )
 
 const (
-	// Bounds of the backoff after a failure, before a jitter of up to 50%. The
-	// maximum is low so that restored permissions are noticed soon.
-	minWatchBackoff = 200 * time.Millisecond
-
-	maxWatchBackoff = 5 * time.Second
-
 	// maxRetryAfter is the maximum wait that the API server can ask for.
 	maxRetryAfter = 30 * time.Second
 
@@ -28,8 +23,6 @@ const (
 	// resets the backoff.
 	healthyWatch = 5 * time.Second
 )
-
-var errEndedAtOnce = errors.New("the API server ended the watch at once")
 
 // informer reads and watches an object for all targets that use it. It does the
 // work of client-go's reflector and shared informer.
@@ -41,17 +34,15 @@ var errEndedAtOnce = errors.New("the API server ended the watch at once")
 //
 // It doesn't list the object periodically. This would only help if the API
 // server did not send an event on an open watch.
-//
-// The informers of client-go take three times as much CPU time, wait up to a
-// minute after repeated failures, and do not report that events may have been
-// missed.
 type informer struct {
 	resource
 	references int // number of users; guarded by informerSet.mu
 	stop       context.CancelFunc
 	stopped    chan struct{}
 
-	watchingSince time.Time // when the watch after the last list was opened, or zero
+	// From a list until its watch is open, these have the object and free the slot of both requests.
+	listed      *objectVersion
+	releaseSlot func()
 
 	mu       sync.Mutex // held while the handlers are called
 	handlers []*eventHandler
@@ -133,35 +124,28 @@ func (i *informer) removeHandler(h *eventHandler) {
 // run reads and watches the object until ctx ends. After a failure it waits,
 // longer each time, and starts again.
 func (i *informer) run(ctx context.Context) {
-	delays := newWatchBackoff()
-	for {
-		i.watchingSince = time.Time{}
-		err := i.listAndWatch(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-
-		if !i.watchingSince.IsZero() && time.Since(i.watchingSince) > healthyWatch {
-			delays.Reset()
-			i.resetOutage()
-		}
-		delay := max(delays.NextBackOff(), retryAfter(err))
-		i.recordFailure(err, delay)
-		i.waitToRetry(ctx, err, delay)
+	loop := kubeclient.Loop[objectVersion]{
+		Name: i.resource.String(), StableAfter: healthyWatch,
+		List: i.load, Open: i.watch, Decode: i.newEventDecoder, Handle: i.handleEvent, Failed: i.waitToRetry,
 	}
+	loop.Run(ctx)
 }
 
-// waitToRetry waits before the next attempt. If the API server is unavailable,
-// it waits until the server responds again.
-func (i *informer) waitToRetry(ctx context.Context, failure error, delay time.Duration) {
+// waitToRetry returns the wait before the next attempt. If the API server is unavailable,
+// it first waits until the server responds again.
+func (i *informer) waitToRetry(ctx context.Context, failure error, wasStable bool, backoff time.Duration) time.Duration {
+	if wasStable {
+		i.resetOutage()
+	}
+	delay := max(backoff/2+rand.N(backoff), retryAfter(failure))
+	i.recordFailure(failure, delay)
 	for isUnavailable(statusCode(failure)) && ctx.Err() == nil {
 		bounded, cancel := context.WithTimeout(ctx, gapAfter)
 		responded, waited := i.client.recovery.wait(bounded, i.client.probe)
 		cancel()
 		if responded && waited {
 			// The server is back. Don't let all informers reconnect at once.
-			sleep.For(ctx, rand.N(recoveryJitter))
-			return
+			return rand.N(recoveryJitter)
 		}
 		if responded {
 			// The first probe was answered, so waiting for the server has
@@ -173,18 +157,7 @@ func (i *informer) waitToRetry(ctx context.Context, failure error, delay time.Du
 		// reported.
 		i.recordFailure(failure, delay)
 	}
-	sleep.For(ctx, delay)
-}
-
-func newWatchBackoff() *backoff.ExponentialBackOff {
-	b := &backoff.ExponentialBackOff{
-		InitialInterval:     minWatchBackoff,
-		RandomizationFactor: backoff.DefaultRandomizationFactor,
-		Multiplier:          backoff.DefaultMultiplier,
-		MaxInterval:         maxWatchBackoff,
-	}
-	b.Reset()
-	return b
+	return delay
 }
 
 // retryAfter returns the time that the API server wants the client to wait, or
@@ -227,49 +200,29 @@ func (i *informer) recordFailure(err error, delay time.Duration) {
 	}
 }
 
-// listAndWatch calls the handlers with the listed object, and then with each
-// event. It returns the first error.
-func (i *informer) listAndWatch(ctx context.Context) error {
-	w, listed, err := i.listAndOpenWatch(ctx)
-	if err != nil {
-		return err
+// load reads the object with a list request.
+func (i *informer) load(ctx context.Context) (revision uint64, err error) {
+	if i.releaseSlot, err = i.client.acquireWatchSlot(ctx); err != nil {
+		return 0, err
 	}
-	i.handleList(listed)
-
-	for {
-		if err := i.handleEvents(w); err != nil {
-			return err
-		}
-		if time.Since(w.openedAt) < healthyWatch {
-			return errEndedAtOnce
-		}
-		if w, err = i.openWatch(ctx, w.revision); err != nil {
-			return err
-		}
+	i.noteCachedVersions()
+	if i.listed, revision, err = i.list(ctx); err != nil {
+		i.releaseSlot()
+		return 0, err
 	}
+	return revision, nil
 }
 
-// listAndOpenWatch reads the object with a list request, and opens a watch that
-// starts at the revision of the list.
-func (i *informer) listAndOpenWatch(ctx context.Context) (*watchStream, *objectVersion, error) {
-	release, err := i.client.acquireWatchSlot(ctx)
-	if err != nil {
-		return nil, nil, err
+// watch passes on a listed object only once its watch is open, since that ends a gap.
+func (i *informer) watch(ctx context.Context, revision uint64) (io.ReadCloser, error) {
+	body, err := i.openWatch(ctx, revision)
+	if listed := i.listed; listed != nil {
+		i.listed = nil
+		if i.releaseSlot(); err == nil {
+			i.handleList(listed)
+		}
 	}
-	defer release()
-
-	i.noteCachedVersions()
-	listed, revision, err := i.list(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	w, err := i.openWatch(ctx, revision)
-	if err != nil {
-		return nil, nil, err
-	}
-	i.watchingSince = w.openedAt
-	return w, listed, nil
+	return body, err
 }
 
 // noteCachedVersions remembers each handler's cached version before a list
@@ -298,19 +251,15 @@ func (i *informer) handleList(listed *objectVersion) {
 	}
 }
 
-// handleEvents calls the handlers with each event of a watch. It returns nil
-// when the API server ends the watch normally.
-func (i *informer) handleEvents(w *watchStream) error {
-	for {
-		v, err := w.next()
-		if err != nil || v == nil {
-			return errors.Join(err, w.close())
-		}
-		i.handleEvent(v)
+// handleEvent passes on a deletion as an empty version.
+func (i *informer) handleEvent(e *kubeclient.Event[objectVersion]) {
+	v := &e.Object
+	if e.Type == watch.Deleted {
+		v = &objectVersion{}
+	} else if e.Type != watch.Added && e.Type != watch.Modified {
+		return
 	}
-}
-
-func (i *informer) handleEvent(v *objectVersion) {
+	v.revision = e.Revision
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.latest = v

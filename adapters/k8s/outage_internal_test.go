@@ -33,16 +33,6 @@ func TestLongOutageIsOneGap(t *testing.T) {
 	require.False(t, o.end())
 }
 
-// TestWatchBackoffIsBounded holds the delay after permissions are restored.
-func TestWatchBackoffIsBounded(t *testing.T) {
-	delays := newWatchBackoff()
-	for n := range 100 {
-		require.Less(t, delays.NextBackOff(), 8*time.Second, n)
-	}
-	delays.Reset()
-	require.Less(t, delays.NextBackOff(), time.Second)
-}
-
 func TestRetryAfter(t *testing.T) {
 	require.Equal(t, 7*time.Second, retryAfter(fmt.Errorf("list: %w", apierrors.NewTooManyRequests("busy", 7))))
 	require.Equal(t, 7*time.Second, retryAfter(apierrors.NewServerTimeout(schema.GroupResource{}, "list", 7)))

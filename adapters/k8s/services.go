@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -46,17 +47,24 @@ type ServiceScope struct {
 
 	// IsKnown reports whether the journal has, or had, a leader of a component.
 	IsKnown func(group, component string) bool
+
+	// IsObserved reports whether only an observer tells of a component's terms. It may be nil.
+	IsObserved func(group, component string) bool
+	// Recorded returns the Services that the journal has as targets, by group. Those
+	// in a namespace that can't be read stay as they are. It may be nil.
+	Recorded func() map[string][]journal.Target
 }
 
 // Services finds the Services with [LeaderAnnotation], and makes each a target
 // that writes its EndpointSlices. It is safe for concurrent use.
 type Services struct {
-	client          *Client
-	scope           ServiceScope
-	core, discovery *rest.RESTClient
+	client                        *Client
+	scope                         ServiceScope
+	core, discovery, coordination *rest.RESTClient
 
-	mu     sync.Mutex
-	warned map[string]time.Time // by the Service's UID and the message
+	mu         sync.Mutex
+	warned     map[string]time.Time // by the Service's UID and the message
+	unreadable map[string]bool      // by namespace
 }
 
 // NewServices sends no request yet.
@@ -65,14 +73,18 @@ func NewServices(config *rest.Config, opts Options, scope ServiceScope) (*Servic
 	if err != nil {
 		return nil, err
 	}
-	clients, err := kubeclient.New(c.timeouts.Configure(config), corev1.SchemeGroupVersion, discoveryv1.SchemeGroupVersion)
+	clients, err := kubeclient.New(c.timeouts.Configure(config),
+		corev1.SchemeGroupVersion, discoveryv1.SchemeGroupVersion, coordinationv1.SchemeGroupVersion)
 	if err != nil {
 		return nil, err
 	}
 	if scope.Namespaces = slices.Compact(slices.Sorted(slices.Values(scope.Namespaces))); len(scope.Namespaces) == 0 {
 		scope.Namespaces = []string{metav1.NamespaceAll}
 	}
-	return &Services{client: c, scope: scope, core: clients[0], discovery: clients[1], warned: map[string]time.Time{}}, nil
+	return &Services{
+		client: c, scope: scope, core: clients[0], discovery: clients[1], coordination: clients[2],
+		warned: map[string]time.Time{}, unreadable: map[string]bool{},
+	}, nil
 }
 
 func (s *Services) services(namespace string) collection[corev1.Service] {
@@ -145,11 +157,16 @@ func (s *Services) Discover(ctx context.Context, found func(map[string][]journal
 	annotated, changes := map[string][]*corev1.Service{}, make(chan struct{}, 1)
 	for _, namespace := range s.scope.Namespaces {
 		watches.Go(func() {
+			defer s.setUnreadable(namespace, false)
 			s.services(namespace).mirror(ctx, isAnnotated, func(services map[string]*corev1.Service) {
 				mu.Lock()
 				defer mu.Unlock()
-				annotated[namespace] = slices.Collect(maps.Values(services))
-				wake(changes)
+				if services != nil {
+					annotated[namespace] = slices.Collect(maps.Values(services))
+				}
+				if s.setUnreadable(namespace, services == nil) || services != nil {
+					wake(changes)
+				}
 			})
 		})
 	}
@@ -163,13 +180,12 @@ func (s *Services) Discover(ctx context.Context, found func(map[string][]journal
 			return
 		}
 		mu.Lock()
-		lists := slices.Collect(maps.Values(annotated))
+		lists, unreadable := maps.Clone(annotated), s.Unreadable()
 		mu.Unlock()
-		if len(lists) < len(s.scope.Namespaces) {
+		c := s.surveyNamespaces(lists, unreadable)
+		if c == nil {
 			continue
 		}
-
-		c := s.survey(slices.Concat(lists...))
 		if !reflect.DeepEqual(c.targets, last) {
 			last = c.targets
 			found(last)
@@ -182,6 +198,44 @@ func (s *Services) Discover(ctx context.Context, found func(map[string][]journal
 		}
 		sleep.For(ctx, minDiscoveryPause)
 	}
+}
+
+func (s *Services) setUnreadable(namespace string, is bool) (isNews bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isNews = s.unreadable[namespace] != is
+	if delete(s.unreadable, namespace); is {
+		s.unreadable[namespace] = true
+	}
+	return isNews
+}
+
+// Unreadable returns the namespaces whose Services Discover can't read now. An empty name stands for all.
+func (s *Services) Unreadable() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Sorted(maps.Keys(s.unreadable))
+}
+
+// surveyNamespaces returns nil until each namespace has been listed or has failed.
+func (s *Services) surveyNamespaces(lists map[string][]*corev1.Service, unreadable []string) *census {
+	unlisted := slices.DeleteFunc(slices.Clone(s.scope.Namespaces), func(namespace string) bool { _, ok := lists[namespace]; return ok })
+	isPending := func(namespace string) bool { return s.scope.Recorded == nil || !slices.Contains(unreadable, namespace) }
+	if len(lists) == 0 || slices.ContainsFunc(unlisted, isPending) {
+		return nil
+	}
+	c := s.survey(slices.Concat(slices.Collect(maps.Values(lists))...))
+	if len(unlisted) == 0 {
+		return c
+	}
+	for group, targets := range s.scope.Recorded() {
+		for _, t := range targets {
+			if slices.Contains(unlisted, t.Namespace) && len(c.targets[group]) < maxServices {
+				c.targets[group] = append(c.targets[group], t)
+			}
+		}
+	}
+	return c
 }
 
 // census is the verdict on all annotated Services.
@@ -214,7 +268,7 @@ func (s *Services) survey(services []*corev1.Service) *census {
 				Namespace: service.Namespace, Object: service.Name, Components: []string{of.component},
 			})
 			if !s.scope.IsKnown(of.group, of.component) {
-				c.faults[service] = faultf("UnknownElection", "journald has seen no leader of %s so far; see journald get leaders", of)
+				c.faults[service] = faultf("UnknownElection", "journald has seen no leader of %s so far; see journald check", of)
 			}
 		}
 	}
@@ -226,6 +280,9 @@ func (s *Services) survey(services []*corev1.Service) *census {
 func (s *Services) sweep(ctx context.Context, c *census) error {
 	var errs []error
 	for _, namespace := range s.scope.Namespaces {
+		if slices.Contains(s.Unreadable(), namespace) {
+			continue
+		}
 		_, err := s.slices(namespace).labeled(discoveryv1.LabelManagedBy, sliceManager).list(ctx, func(slice *discoveryv1.EndpointSlice) {
 			name, of := slice.Labels[discoveryv1.LabelServiceName], slice.Annotations[SubjectAnnotation]
 			key := slice.Namespace + "/" + name

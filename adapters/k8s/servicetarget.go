@@ -118,6 +118,7 @@ type slicePlan struct {
 	podName         string // of the leader, while its term is open
 	writes, deletes []*discoveryv1.EndpointSlice
 	rejection       *fault
+	hasNamesake     bool // a newer pod has the name of the leader's
 }
 
 func (t *serviceTarget) plan(ctx context.Context, s *serviceState, doc *projector.Document) (_ *slicePlan, err error) {
@@ -135,6 +136,7 @@ func (t *serviceTarget) plan(ctx context.Context, s *serviceState, doc *projecto
 			p.rejection = faultf("NoPod", "the leader %s is no pod of the namespace %s; name the candidate, or its property pod, after its pod",
 				entry.Leader.Candidate, t.namespace)
 		}
+		t.bindPod(ctx, s, p, entry)
 	}
 
 	for _, family := range s.service.Spec.IPFamilies {

@@ -65,6 +65,9 @@ func (t *serviceTarget) Watch(ctx context.Context, report func(projector.Observa
 			t.client.opts.Logger.DebugContext(ctx, "failed to inspect a Service", "namespace", t.namespace, "service", t.name, "error", err)
 			next = inspectionRetry
 		}
+		if p != nil && p.hasNamesake { // no watch tells of its first renewal
+			next = inspectionRetry
+		}
 		if p != nil && p.podName != pod {
 			stopPod()
 			pod, stopPod = p.podName, watchPod(p.podName)

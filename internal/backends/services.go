@@ -2,9 +2,12 @@ package backends
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -24,6 +27,22 @@ func (t *Targets) FollowServices(read func(func(*view.View))) (projector.Discove
 		})
 		return isKnown
 	}
+	scope.IsObserved = func(group, component string) (isObserved bool) {
+		read(func(v *view.View) {
+			c := v.Component(group, component)
+			isObserved = c != nil && c.FromObserver()
+		})
+		return isObserved
+	}
+	scope.Recorded = func() map[string][]journal.Target {
+		services := map[string][]journal.Target{}
+		read(func(v *view.View) {
+			for name, g := range v.Groups() {
+				services[name] = slices.DeleteFunc(slices.Clone(g.Targets), func(t journal.Target) bool { return t.Kind != projector.ServiceKind })
+			}
+		})
+		return services
+	}
 
 	cluster, err := KubernetesConfig(t.config.Kubernetes)
 	if err == nil {
@@ -33,4 +52,17 @@ func (t *Targets) FollowServices(read func(func(*view.View))) (projector.Discove
 		return nil, fmt.Errorf("services.enabled: %w", err)
 	}
 	return t.services.Discover, nil
+}
+
+// ServiceConcerns warns of namespaces whose Services can't be read. It only counts them, since anybody may read a check.
+func (t *Targets) ServiceConcerns() []api.Concern {
+	if t == nil || t.services == nil || len(t.services.Unreadable()) == 0 {
+		return nil
+	}
+	scope := "the cluster"
+	if all := len(t.config.Services.Namespaces); all > 0 {
+		scope = fmt.Sprintf("%d of %d namespaces", len(t.services.Unreadable()), all)
+	}
+	detail := "the Services of " + scope + " can't be read, so their changes are not noticed; this instance's log has the cause"
+	return []api.Concern{{Name: "services", Severity: api.Warning, Detail: detail}}
 }

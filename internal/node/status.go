@@ -3,6 +3,7 @@ package node
 import (
 	"path/filepath"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/server"
@@ -21,7 +22,7 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 
 		Credentials: n.credentials,
 		Identity:    identity.Journal(n.Log.Identity()),
-		Concerns:    n.identityConcerns,
+		Concerns:    func() []api.Concern { return append(n.identityConcerns(), n.targets.ServiceConcerns()...) },
 	}
 	if n.effective.NATS.URL == "" {
 		options.DataDir = filepath.Join(n.effective.Data, "jetstream")

@@ -98,15 +98,13 @@ func (c *watchHealth) markTimesUnknown() {
 	c.changesMissed = c.changesMissed || !c.interruptedAt.IsZero()
 }
 
-// watchFailed notes a failure, and reports whether it ended a watch that had
-// been open for at least minStableWatchAge.
-func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) (wasStable bool) {
+// watchFailed notes that a list or a watch has failed.
+func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	c.failure = describeFailure(err)
 	wasOpen := !c.openedAt.IsZero()
-	wasStable = wasOpen && time.Since(c.openedAt) >= minStableWatchAge
 	if wasOpen && c.interruptedAt.IsZero() {
 		c.interruptedAt = time.Now()
 		if isConnectionTimeout(err) {
@@ -119,7 +117,6 @@ func (c *watchHealth) watchFailed(err error, t kubeclient.Timeouts) (wasStable b
 		}
 	}
 	c.openedAt = time.Time{}
-	return wasStable
 }
 
 func (c *watchHealth) failureText() string {

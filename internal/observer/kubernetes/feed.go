@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -14,13 +13,11 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
 const (
-	minRetryDelay, maxRetryDelay = 200 * time.Millisecond, 5 * time.Second
-
 	// failureLogInterval is the interval of the messages about a watch that
 	// fails again and again.
 	failureLogInterval = time.Minute
@@ -29,8 +26,6 @@ const (
 	// events that it delayed are dated by their objects, not by their arrival.
 	lateEventThreshold = time.Second
 )
-
-var errWatchEndedAtOnce = errors.New("the API server ended the watch at once")
 
 // watchFeed lists and watches the objects of one query, and passes each version
 // to the tracker, which derives the leaders.
@@ -54,7 +49,7 @@ type watchFeed struct {
 	outageRecorder *outageRecorder
 	watchHealth    watchHealth
 
-	revision             uint64 // where the next watch starts; 0 forces a new list
+	revision             uint64 // as saved before the restart, or 0
 	hasInitialList       bool   // the tracker has received a list
 	listedSinceLastWatch bool   // no watch has followed the last list yet
 	revisionAtReconnect  uint64 // the server's revision when the feed reconnected
@@ -77,20 +72,25 @@ const currentRevision = 0
 
 // run reads and watches the objects until ctx ends.
 func (f *watchFeed) run(ctx context.Context) {
-	for ctx.Err() == nil {
-		for wait := range retry.Backoff(ctx, minRetryDelay, maxRetryDelay) {
-			err := f.listAndWatch(ctx)
-			if ctx.Err() != nil {
-				return
-			}
-			f.logFailure(ctx, err, wait)
-			f.lockTracker.incidents.noteAnswer(err)
-			wasStable := f.watchHealth.watchFailed(err, f.source.timeouts)
-			if wasStable {
-				break // reset the backoff
-			}
-		}
+	loop := kubeclient.Loop[kubewire.Object]{
+		Name: f.query.String(), Resumes: true, StableAfter: minStableWatchAge,
+		List: f.loadObjects, Open: f.watch, Handle: f.handleEvent, Failed: f.noteFailure,
+		Decode: func(body io.Reader) kubeclient.Decoder[kubewire.Object] {
+			decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
+			return kubeclient.Wire(decoder, func(o *kubewire.Object) *kubewire.Object { return o })
+		},
 	}
+	loop.Run(ctx)
+}
+
+func (f *watchFeed) noteFailure(ctx context.Context, err error, wasStable bool, wait time.Duration) time.Duration {
+	f.logFailure(ctx, err, wait)
+	f.lockTracker.incidents.noteAnswer(err)
+	f.watchHealth.watchFailed(err, f.source.timeouts)
+	if wasStable {
+		return 0
+	}
+	return wait
 }
 
 func (f *watchFeed) logFailure(ctx context.Context, err error, wait time.Duration) {
@@ -113,71 +113,36 @@ func (f *watchFeed) logFailure(ctx context.Context, err error, wait time.Duratio
 		"objects", f.query.String(), "error", err, "retryIn", wait)
 }
 
-// listAndWatch loads the objects if necessary, and then follows their changes.
-// It returns the first error.
-func (f *watchFeed) listAndWatch(ctx context.Context) error {
-	for {
-		needsList := f.revision == 0
-		if err := f.loadObjects(ctx); err != nil {
-			return err
-		}
-
-		start := time.Now()
-		err := f.watch(ctx)
-		switch {
-		case isRevisionGone(err):
-			f.source.logger.DebugContext(ctx, "the API server does not have the last changes any more",
-				"objects", f.query.String())
-			f.revision = 0
-			if needsList && time.Since(start) < minStableWatchAge {
-				return err // even a new list was too old, so back off
-			}
-		case err != nil:
-			return err
-		}
-	}
-}
-
-// isRevisionGone reports whether the API server has discarded the revision that
-// a request asked for.
-func isRevisionGone(err error) bool {
-	return apierrors.IsResourceExpired(err) || apierrors.IsGone(err)
-}
-
 // loadObjects reads the objects. After a restart it reads them as they were at
 // the last revision, so that the changes since then can follow. If the API
 // server doesn't have that revision any more, it reads the present ones.
-func (f *watchFeed) loadObjects(ctx context.Context) error {
-	if f.hasInitialList && f.revision != 0 {
-		return nil
-	}
-	if f.revision != 0 {
+func (f *watchFeed) loadObjects(ctx context.Context) (uint64, error) {
+	if !f.hasInitialList && f.revision != 0 {
 		err := f.resume(ctx)
 		if err == nil {
-			return nil
+			return f.revision, nil
 		}
-		if !isRevisionGone(err) && !apierrors.IsBadRequest(err) {
-			return err
+		if !kubeclient.IsRevisionGone(err) && !apierrors.IsBadRequest(err) {
+			return 0, err
 		}
 	}
 
 	objects, revision, err := f.list(ctx, currentRevision)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if err := f.outageRecorder.markChangesMissed(ctx, f); err != nil {
-		return err
+		return 0, err
 	}
 	f.lockTracker.loadObjects(f, objects, currentList)
 	f.watchHealth.listReceived(revision)
 
 	f.hasInitialList = true
 	f.listedSinceLastWatch = true
-	f.revision = revision
 	f.revisionAtReconnect = 0
 	f.revisionAtRestart = 0
 	f.setBacklog(nil)
-	return nil
+	return revision, nil
 }
 
 // resume loads the objects as they were at the saved revision. A watch does not
@@ -318,66 +283,35 @@ func (f *watchFeed) newestRevision(ctx context.Context) (uint64, error) {
 	return strconv.ParseUint(page.Metadata.ResourceVersion, 10, 64)
 }
 
-// watch follows the changes since the last revision. It returns nil when the API
-// server ends the watch normally.
-func (f *watchFeed) watch(ctx context.Context) error {
+// watch opens a watch of the changes since a revision.
+func (f *watchFeed) watch(ctx context.Context, revision uint64) (io.ReadCloser, error) {
 	// After an interruption, everything up to the server's current revision
 	// will arrive late.
-	if !f.listedSinceLastWatch && f.revision >= f.revisionAtReconnect &&
+	if !f.listedSinceLastWatch && revision >= f.revisionAtReconnect &&
 		f.watchHealth.interruptionDuration() > lateEventThreshold {
 		newest, err := f.newestRevision(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		f.revisionAtReconnect = newest
 	}
 
-	body, err := f.openWatch(ctx)
-	if err != nil {
-		return fmt.Errorf("watch %s: %w", &f.query, err)
-	}
-	defer body.Close()
-	f.listedSinceLastWatch = false
-	openedAt := time.Now()
-	f.watchHealth.watchOpened(openedAt)
-	f.lockTracker.incidents.noteAnswer(nil)
-
-	decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
-	for {
-		var e kubewire.Event
-		err := decoder.Next(&e)
-		if errors.Is(err, io.EOF) && time.Since(openedAt) < lateEventThreshold {
-			err = errWatchEndedAtOnce
-		}
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err == nil {
-			err = f.handleEvent(&e)
-		}
-		if err != nil {
-			return fmt.Errorf("watch %s: %w", &f.query, err)
-		}
-	}
-}
-
-func (f *watchFeed) openWatch(ctx context.Context) (io.ReadCloser, error) {
 	f.source.pendingRequests.Add()
 	defer f.source.pendingRequests.Done()
 	request := f.newRequest().SetHeader("Accept", f.query.acceptHeader(watchRequest))
-	return f.source.timeouts.OpenWatch(klog.NewContext(ctx, f.source.clientLog), request, f.revision)
+	body, err := f.source.timeouts.OpenWatch(klog.NewContext(ctx, f.source.clientLog), request, revision)
+	if err != nil {
+		return nil, err
+	}
+	f.listedSinceLastWatch = false
+	f.watchHealth.watchOpened(time.Now())
+	f.lockTracker.incidents.noteAnswer(nil)
+	return body, nil
 }
 
 // handleEvent passes an event on to the tracker.
-func (f *watchFeed) handleEvent(e *kubewire.Event) error {
-	if e.Type == string(watch.Error) {
-		return e.Object.Err()
-	}
-	revision := revisionOf(&e.Object)
-	if revision == 0 {
-		return fmt.Errorf("the resourceVersion %q is not a number", e.Object.Metadata.ResourceVersion)
-	}
-
+func (f *watchFeed) handleEvent(e *kubeclient.Event[kubewire.Object]) {
+	revision := e.Revision
 	how := liveEvent
 	switch {
 	case revision <= f.revisionAtRestart:
@@ -385,17 +319,15 @@ func (f *watchFeed) handleEvent(e *kubewire.Event) error {
 	case revision <= f.revisionAtReconnect:
 		how = delayedEvent
 	}
-	switch watch.EventType(e.Type) {
+	switch e.Type {
 	case watch.Added, watch.Modified:
 		f.lockTracker.handleUpdate(f, &e.Object, how)
 	case watch.Deleted:
 		f.lockTracker.handleDeletion(f, &e.Object, how)
 	}
 
-	f.revision = revision
 	f.watchHealth.eventReceived(revision)
-	f.advanceBacklog(f.objectID(&e.Object), revision, e.Type == string(watch.Deleted))
-	return nil
+	f.advanceBacklog(f.objectID(&e.Object), revision, e.Type == watch.Deleted)
 }
 
 // revisionOf returns the revision of an object, or 0 if it is invalid.

@@ -7,15 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
-	"github.com/leadership-journal/journald/internal/wire/kubewire"
+	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 )
@@ -57,15 +54,10 @@ func (p *podFinder) versions(ctx context.Context, s *loss) iter.Seq[*podState] {
 			p.logFailure(ctx, err)
 			return
 		}
-		defer body.Close()
 		defer time.AfterFunc(replayTime, cancel).Stop()
 
-		for decoder := jsontext.NewDecoder(body, kubewire.FromAPIServer()); ; {
-			var event struct {
-				Type   watch.EventType `json:"type"`
-				Object podState        `json:"object"`
-			}
-			if json.UnmarshalDecode(decoder, &event) != nil || event.Type == watch.Error || !yield(&event.Object) {
+		for event, err := range kubeclient.Events(body, kubeclient.JSON[podState]) {
+			if err != nil || !yield(&event.Object) {
 				return
 			}
 		}

@@ -190,6 +190,39 @@ func TestServiceFollowsObservedAndManagedLeaders(t *testing.T) {
 	s.awaitBackends("jobs", "10.1.0.2:8080 fd00::1:8080")
 }
 
+func TestServiceIgnoresANamesake(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.serve(t.TempDir())
+	s.addService("billing", "", "leases/billing", "")
+	leader := s.start("-plain -stock -lease 2m").awaitLead()
+	s.awaitBackends("billing", "10.1.0.1:8080")
+	leader.kill()
+	s.send("DELETE", "pods/billing-1", "{}")
+	s.addPod("billing-1", "10.1.0.9")
+	for _, label := range []string{`"blue"`, "null"} { // each write shows that journald has seen the new pod
+		s.send("PATCH", "services/billing", `{"metadata": {"labels": {"team": `+label+`}}}`)
+		slowly.Until(t, "the slice has the labels", func() bool { return strings.Contains(s.send("GET", billingSlice, ""), "blue") == (label != "null") })
+		require.NotContains(t, s.send("GET", billingSlice, ""), "targetRef")
+	}
+
+	s.replicas = nil // the next one has the same identity, and so continues the term
+	s.start("-plain -stock").awaitLead()
+	s.awaitBackends("billing", "10.1.0.9:8080")
+}
+
+func TestServiceBesideAnUnreadableNamespace(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.settings = strings.Replace(s.settings, "true, namespaces: [", "true, namespaces: [gone, ", 1)
+	s.serve(t.TempDir())
+	s.elect("billing-1")
+	s.addService("billing", "", "web", "")
+	s.awaitBackends("billing", "10.1.0.1:8080")
+	s.Await("journald check || true", "…1 of 2 namespaces…")
+	s.Run("kubectl -n shop auth can-i create endpointslices.discovery.k8s.io --subresource restricted --as system:serviceaccount:shop:journald")
+}
+
 func TestServiceFollowsItsPodAndIsRepaired(t *testing.T) {
 	t.Parallel()
 	s, data := newShop(t), t.TempDir()
@@ -202,6 +235,7 @@ func TestServiceFollowsItsPodAndIsRepaired(t *testing.T) {
 	s.awaitBackends("billing", "")
 	s.send("DELETE", "pods/billing-1", "{}")
 	s.addPod("billing-1", "10.1.0.9")
+	s.elect("billing-1")
 	s.awaitBackends("billing", "10.1.0.9:8080")
 	s.send("PATCH", "services/billing", `{"spec": {"ports": [{"port": 80, "targetPort": 9090}]}}`)
 	s.awaitBackends("billing", "10.1.0.9:9090")

@@ -64,6 +64,7 @@ func TestCluster(t *testing.T) {
 	t.Run("one replica", testOneReplica)
 	t.Run("three replicas", testThreeReplicas)
 	t.Run("service", testService)
+	t.Run("programs", testPrograms)
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
 	t.Run("identities", testIdentities)

@@ -171,10 +171,10 @@ func (l *Lock) awaitChange(ctx context.Context, version string, atMost time.Dura
 	events, err := l.request("GET").Param("watch", "true").Param("resourceVersion", version).
 		Param("fieldSelector", "metadata.name="+l.Name).Stream(ctx)
 	if err == nil {
-		defer events.Close()
-		var event meta.WatchEvent
-		if json.NewDecoder(events).Decode(&event) == nil && event.Type != "ERROR" {
-			return
+		for _, err := range kubeclient.Events(events, kubeclient.JSON[struct{}]) {
+			if err == nil {
+				return
+			}
 		}
 	}
 	sleep.For(ctx, l.Duration/10)

@@ -20,6 +20,9 @@
 {{- define "journald.serviceRules" -}}
 - {apiGroups: [""], resources: [services, pods], verbs: [get, list, watch]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch, create, update, delete]}
+{{- /* OpenShift admits the address of a pod only with this right. */}}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices/restricted], verbs: [create]}
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]}
 - {apiGroups: [""], resources: [events], verbs: [create]}
 {{- end }}
 
