@@ -158,7 +158,7 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	if d.Session == old.Session {
 		c.Sessions = c.Sessions[:len(c.Sessions)-1]
 	}
-	c.mutableHandover().Told, c.Handover.Released = before.Told, before.Released
+	c.mutableHandover().Told, c.Handover.Released, c.Handover.Failures = before.Told, before.Released, before.Failures
 	c.Terms, c.LeaderlessSince = c.Terms[:len(c.Terms)-1], leaderlessSince
 
 	f.openTerm(d.Candidate, d.Session)

@@ -4,6 +4,7 @@ package operator_test
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
@@ -101,7 +102,11 @@ func TestSeveralLeasesInAPod(t *testing.T) {
 func TestManagerThatFails(t *testing.T) {
 	t.Parallel()
 	r := newReported(t, 1, true)
-	require.Equal(t, 1, r.start("-crashes").exitCode())
+	leader := r.start("-crashes")
+	r.await("get leaders "+r.namespace, "confirmed")
+	r.awaitRenewal()
+	require.NoError(t, os.WriteFile(leader.sick, nil, 0o600))
+	require.Equal(t, 1, leader.exitCode())
 	r.await("get events --kind alert", "NoLeader", "no such table")
 	r.await("report -o csv", "failed")
 }

@@ -46,7 +46,7 @@ func main() {
 	flag.DurationVar(&o.lease, "lease", 15*time.Second, "LeaseDuration; the other times are in the usual proportion")
 	flag.DurationVar(&o.pause, "pause", 0, "PauseFor")
 	flag.BoolVar(&o.early, "early", false, "OnStartedLeading returns at once, and the work needs a second to stop")
-	flag.BoolVar(&o.crashes, "crashes", false, "the manager's work fails")
+	flag.BoolVar(&o.crashes, "crashes", false, "the manager's work fails when its check does")
 	flag.BoolVar(&o.readyIfElected, "ready-if-elected", false, "readyz passes only in the leader")
 	flag.StringVar(&o.second, "second", "", "another Lease of the plain elector, without work")
 	flag.Parse()
@@ -128,7 +128,9 @@ func (o *operator) runManager(ctx context.Context) (err error) {
 				return err
 			}
 			if o.crashes {
-				time.Sleep(o.retry)
+				for o.check(ctx) == nil && ctx.Err() == nil {
+					time.Sleep(o.retry / 4)
+				}
 				return errors.New("no such table")
 			}
 			o.work(ctx, ctrljournal.Token(mgr), mgr.GetClient())
