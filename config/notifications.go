@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -62,6 +63,8 @@ type Receiver struct {
 	// Events are any of `leader` and `alert`. Default: both, but only `alert` for
 	// an Alertmanager.
 	Events []string `json:"events"`
+	// Labels are added to each alert for an Alertmanager, such as the name of the cluster.
+	Labels map[string]string `json:"labels"`
 }
 
 func defaultNotifications() Notifications {
@@ -78,6 +81,7 @@ func (r *Receiver) Wants(events string) bool {
 
 var (
 	receiverName  = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+	labelName     = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 	namespaceName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 )
 
@@ -107,6 +111,7 @@ func (c *checker) notifications() {
 		c.require(key+"urlFile", !strings.Contains(r.URLFile, "://"), "is a URL; save it in a file and name that, or use the key url")
 		c.require(key+"secretFile", r.SecretFile == "" || r.Kind == Webhook, "is for the kind webhook only")
 		c.require(key+"tls.key", (r.TLS.Key == "") == (r.TLS.Cert == ""), "goes together with tls.cert")
+		c.receiverLabels(key+"labels", r)
 		for _, events := range r.Events {
 			c.oneOf(key+"events", events, LeaderEvents, AlertEvents)
 		}
@@ -114,6 +119,15 @@ func (c *checker) notifications() {
 			c.require(key+"groups", pattern != "" && !strings.Contains(strings.TrimSuffix(pattern, "*"), "*"),
 				fmt.Sprintf("%q matches no group; a name may have a * at its end only", pattern))
 		}
+	}
+}
+
+func (c *checker) receiverLabels(key string, r *Receiver) {
+	c.require(key, len(r.Labels) == 0 || r.Kind == Alertmanager, "is for the kind alertmanager only")
+	for _, name := range slices.Sorted(maps.Keys(r.Labels)) {
+		c.require(key, labelName.MatchString(name), fmt.Sprintf("%q is not the name of a label: letters, digits and _", name))
+		c.require(key, !slices.Contains([]string{"alertname", "severity", "group", "component", "leader", "epoch"}, name),
+			fmt.Sprintf("%q is set by journald, and tells its alerts apart", name))
 	}
 }
 

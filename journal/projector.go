@@ -23,6 +23,10 @@ type Takeover struct {
 
 	// ForgetAfter switches on [Forget], up to the next takeover.
 	ForgetAfter policy.Duration `json:"forgetAfter,omitzero"`
+
+	// LastActive is the last time at which an instance is known to have been active. It is
+	// missing if that was a moment ago, or is not known.
+	LastActive time.Time `json:"lastActive,omitzero"`
 	unknownMembers
 }
 

@@ -174,7 +174,7 @@ func TestMembersSinceRules3(t *testing.T) {
 		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true,"stopWithin":"15s","job":true,"oncePer":"1h","defers":true,"lapsed":4}`,
 		"transfer": `{"actor":"a","reason":"x","projector":7,"basis":40,"cause":[9]}`,
 		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
-		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h"}`,
+		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h","lastActive":"2026-08-01T03:12:00Z"}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"hold":     `{"session":"s","reason":"x","projector":7,"basis":40,"ahead":2,"relayed":true}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
@@ -200,7 +200,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Lapsed"}, f.Name) ||
+			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Lapsed", "LastActive"}, f.Name) ||
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}

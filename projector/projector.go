@@ -172,7 +172,8 @@ type Projector struct {
 	renewals           renewalLog
 	allProvenUntil     time.Time // all holders ran until then, see shareProofs
 	lateStops          []lateStop
-	logEndAtStart      uint64 // newest sequence in the log when Run began
+	lastActive         time.Time // see shareActivity
+	logEndAtStart      uint64    // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
@@ -343,6 +344,7 @@ func (p *Projector) Run(ctx context.Context) error {
 	}
 	if p.cfg.Alive != nil && p.cfg.Positions != nil {
 		p.spawn(func() { p.shareProofs(ctx, logEnd) })
+		p.spawn(func() { p.shareActivity(ctx) })
 	}
 
 	p.loop(ctx, records)
@@ -815,6 +817,7 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 
 	rules := p.rules()
 	takeover := &journal.Takeover{Instance: p.cfg.Instance, Rules: rules, ForgetAfter: policy.Duration(p.forgetAfter(rules))}
+	takeover.LastActive = p.outageStart(ctx)
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
 		Source: journal.RoleProjector.Source(p.cfg.Instance),
@@ -833,7 +836,11 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
 	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
 
+	p.spawn(func() { p.syncActivity(held, true, writeTimeout) })
 	hasNewerRules = p.waitUntilReplaced(held, epoch, takeover)
+	if hasNewerRules || ctx.Err() != nil { // it has been active until now
+		p.syncActivity(context.WithoutCancel(ctx), true, activityTimeout)
+	}
 	p.postToLoop(ctx, func() { p.core.Resign() })
 	p.cfg.Logger.Info("stepped down", "instance", p.cfg.Instance, "epoch", epoch)
 	return hasNewerRules

@@ -37,7 +37,7 @@ func (t *Timeline) lookPastRange(r *journal.Record, at time.Time) error {
 
 	step := tracker.Step{Record: r, Result: view.Result{Verdict: view.Applied}}
 	if t.options.Hindsight {
-		step = tracker.StepOf(t.view, r, t.view.Apply(r))
+		step = tracker.StepOf(t.view, r, t.apply(r))
 		for _, c := range step.Components() {
 			t.componentStateOf(r.Event.Group, c.Name).track.Update(&step, c)
 		}

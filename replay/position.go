@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/duration"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -98,19 +97,6 @@ func (p Position) In(v *view.View) Position {
 		p.Floor, p.Ceiling = v.SequencesAround(p.Time)
 	}
 	return p
-}
-
-// monotoneClock keeps the times of records from decreasing, as a view does. The
-// log's clock may step back when another server becomes its leader.
-type monotoneClock struct{ now time.Time }
-
-// timeOf returns the corrected time of the next record. It does not advance the
-// clock: the caller sets now once it has accepted the record.
-func (c *monotoneClock) timeOf(r *journal.Record) time.Time {
-	if r.Time.After(c.now) {
-		return r.Time.UTC()
-	}
-	return c.now
 }
 
 // EndOfLive returns the time for [Timeline.End] if the journal is still being

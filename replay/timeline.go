@@ -52,6 +52,10 @@ type Options struct {
 	// LongerThan is the duration that a period without a leader must exceed
 	// to be emitted and counted.
 	LongerThan time.Duration
+
+	// Now is optional. A record that is dated well after it is from a clock that was ahead, and
+	// neither begins nor ends a range in the past.
+	Now time.Time
 }
 
 // ErrRangeEnded reports that a record is after the range. The caller can stop
@@ -75,7 +79,7 @@ var ErrRangeEnded = errors.New("the range is over")
 type Timeline struct {
 	options    Options
 	view       *view.View
-	clock      monotoneClock
+	now        time.Time // of the newest record, also if its group is not selected
 	components map[componentKey]*componentState
 
 	// deferredGaps holds the gaps that ended while an observer was interrupted, by group.
@@ -166,7 +170,7 @@ func NewTimeline(o Options) *Timeline {
 
 // resume takes over the terms, gaps and interruptions that are open in a view.
 func (t *Timeline) resume(v *view.View) {
-	t.view, t.clock.now = v, v.Time()
+	t.view, t.now = v, v.Time()
 	t.entryTemplate = Entry{Sequence: v.Sequence(), Time: v.Time()}
 	for name, g := range v.Groups() {
 		if t.options.Group != "" && t.options.Group != name {
@@ -194,14 +198,16 @@ func (t *Timeline) HasForgotten() bool { return t.hasForgotten }
 // Add applies the next record, unless the range ended before it. It returns
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
-	at := t.clock.timeOf(r)
-	if t.options.To.After(r.Sequence, at) || t.lookahead.hasBegun() {
+	at := t.timeOf(r)
+	place := t.placeOf(at)
+	if t.options.To.After(r.Sequence, place) || t.lookahead.hasBegun() {
 		return t.lookPastRange(r, at)
 	}
 
-	t.clock.now = at
-	t.countRecord(r.Sequence, at)
+	t.now = at
+	t.countRecord(r.Sequence, at, place)
 	if t.isUnselectedGroup(r) {
+		t.passClock(r)
 		return nil
 	}
 
@@ -230,7 +236,7 @@ func (t *Timeline) Add(r *journal.Record) error {
 func (t *Timeline) applyAndReport(r *journal.Record) {
 	t.event = &r.Event
 	t.captureStateBefore(r)
-	result := t.view.Apply(r)
+	result := t.apply(r)
 	t.step = tracker.StepOf(t.view, r, result)
 	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
 	t.reportRecord(r, result)
@@ -238,8 +244,8 @@ func (t *Timeline) applyAndReport(r *journal.Record) {
 
 // countRecord counts a record in the range. The first one sets the start of the
 // range.
-func (t *Timeline) countRecord(sequence uint64, at time.Time) {
-	if !t.hasReachedRange && !t.options.From.Before(sequence, at) {
+func (t *Timeline) countRecord(sequence uint64, at, place time.Time) {
+	if !t.hasReachedRange && !t.options.From.Before(sequence, place) {
 		t.hasReachedRange = true
 		t.rangeStart = at
 		// Start at the requested time, unless it is before the journal's first
@@ -404,8 +410,8 @@ func (t *Timeline) End(at time.Time) (*Summary, error) {
 	} else {
 		t.keepLastTerms()
 	}
-	if at.Before(t.clock.now) {
-		at = t.clock.now
+	if at.Before(t.now) {
+		at = t.now
 	}
 
 	// Begin the range now if no record fell into it. A gap or a term that spans

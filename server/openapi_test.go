@@ -112,6 +112,8 @@ func TestAnswersConformToOpenAPI(t *testing.T) {
 		{"GET", component + "/leader", "/v1/groups/flink/components/rest/leader?candidate=x", "", 503},
 		{"GET", component + "/history", "/v1/groups/flink/components/rest/history", "", 200},
 		{"GET", "/v1/report", "/v1/report", "", 200},
+		{"GET", "/v1/findings", "/v1/findings", "", 200},
+		{"GET", "/v1/failovers", "/v1/failovers?from=-1h", "", 200},
 		{"GET", "/v1/timeline", "/v1/timeline?from=-1h", "", 200},
 		{"GET", component + "/why", "/v1/groups/flink/components/rest/why", "", 200},
 		{"GET", component + "/why", "/v1/groups/flink/components/rest/why?candidate=jm-2", "", 200},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/tracker"
@@ -109,11 +110,14 @@ func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *
 		words: strings.Fields(strings.ToLower(d.Query.Get("q"))),
 		state: d.Query.Get("state"),
 	}
+	f.places = map[componentKey]int{}
+	var list findings.List
 	for {
 		page, notFound := s.listGroups(reader, scope)
 		if notFound != nil {
 			return notFound
 		}
+		f.rank(&list, page.Groups)
 		for _, g := range page.Groups {
 			d.addGroup(g, f)
 		}
@@ -128,7 +132,7 @@ func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *
 	}
 
 	slices.SortStableFunc(d.Rows, func(a, b api.ComponentRow) int {
-		return cmp.Compare(urgencyOf(&b), urgencyOf(&a))
+		return cmp.Compare(f.urgencyOf(&b), f.urgencyOf(&a))
 	})
 	switch {
 	case len(d.Rows)+len(d.Candidates) > 0 || d.NextCursor != "":
@@ -161,6 +165,8 @@ func (d *pageData) addGroup(g api.GroupRow, f rowFilter) {
 type rowFilter struct {
 	words []string // in lower case; all of them must occur
 	state string   // "look" (needs attention), "leaderless", "unknown", or "" for any
+
+	places map[componentKey]int // of the components in the list of findings, counted from its end
 }
 
 func (f rowFilter) isEmpty() bool { return len(f.words) == 0 && f.state == "" }
@@ -174,8 +180,8 @@ func (f rowFilter) matches(text string) bool {
 
 func (f rowFilter) selects(row *api.ComponentRow) bool {
 	switch {
-	case f.state == "look" && urgencyOf(row) == rowFine,
-		f.state == "leaderless" && urgencyOf(row) != rowLeaderless,
+	case f.state == "look" && f.urgencyOf(row) == 0,
+		f.state == "leaderless" && !isLeaderless(row),
 		f.state == "unknown" && row.UnobservedSince.IsZero():
 		return false
 	}
@@ -187,21 +193,25 @@ func (f rowFilter) selects(row *api.ComponentRow) bool {
 	return f.matches(text)
 }
 
-// Results of urgencyOf, from the least to the most urgent.
-const (
-	rowFine = iota
-	rowNeedsAttention
-	rowLeaderless
-)
+func (f rowFilter) urgencyOf(row *api.ComponentRow) int {
+	return f.places[componentKey{row.Group, row.Component}]
+}
 
-func urgencyOf(row *api.ComponentRow) int {
-	switch state := row.DisplayState(); {
-	case state == "vacant", state == "released", state == "lapsed", state == "unhealthy" && !row.LeaderlessSince.IsZero():
-		return rowLeaderless
-	case state == "unknown", len(row.Remarks()) > 0:
-		return rowNeedsAttention
+func isLeaderless(row *api.ComponentRow) bool {
+	state := row.DisplayState()
+	return state == "vacant" || state == "released" || state == "lapsed" || (state == "unhealthy" && !row.LeaderlessSince.IsZero())
+}
+
+// rank adds the findings of a page of groups, and updates the places. It does not judge all
+// groups, since a browser with JavaScript waits for the tables too.
+func (f rowFilter) rank(list *findings.List, groups []api.GroupRow) {
+	for i := range groups {
+		list.AddGroup(&groups[i])
 	}
-	return rowFine
+	list.Sort()
+	for i, finding := range slices.Backward(list.Findings) {
+		f.places[componentKey{finding.Group, finding.Component}] = len(list.Findings) - i
+	}
 }
 
 // fillComponentPage shows one component with its candidates, the explanation of

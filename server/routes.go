@@ -75,6 +75,8 @@ func (s *Server) routes() []route {
 		{"GET", "/v1/snapshots", s.getSnapshots, requiredRight{access.Audit, wholeJournal}},
 		{"GET", "/v1/snapshots/{sequence}", s.getSnapshot, requiredRight{access.Audit, wholeJournal}},
 		{"GET", "/v1/diff", s.getDiff, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/findings", s.getFindings, requiredRight{access.Read, filteredList}},
+		{"GET", "/v1/failovers", s.getFailovers, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/timeline", s.getTimeline, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/report", s.getReport, requiredRight{access.Read, filteredList}},
 		{"GET", "/v1/replay", s.getReplay, requiredRight{access.Read, filteredList}},

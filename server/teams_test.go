@@ -107,6 +107,27 @@ func (c *countingHeartbeats) Renew(context.Context, alive.Key, alive.Heartbeat, 
 	return c.Add(1), nil
 }
 
+func TestFindingsAndFailoversStayInScope(t *testing.T) {
+	m := startTeams(t, options{})
+	const story = `{"kind":"join","group":"%[1]s","candidate":"%[2]s-2","incarnation":"1","components":["%[2]s"]}
+{"kind":"grant","group":"%[1]s","component":"%[2]s","candidate":"%[2]s-1","session":"S"}
+{"kind":"revoke","group":"%[1]s","component":"%[2]s","session":"S","reason":"lost"}
+{"kind":"grant","group":"%[1]s","component":"%[2]s","candidate":"%[2]s-2","session":"T"}
+{"kind":"exclude","group":"%[1]s","candidate":"%[2]s-2","actor":"x","reason":"x"}`
+	for _, names := range [][]any{{"team-b-hidden", "web"}, {"team-b", "web-hidden"}, {"team-b", "web"}} {
+		m.expect(201, "root", postApplied, fmt.Sprintf(story, names...))
+	}
+	for _, route := range []string{"GET /v1/findings", "GET /v1/failovers"} {
+		require.Contains(t, m.expect(200, "root", route, ""), "web-hidden-2")
+		m.expect(403, "web", route+"?group=team-b-hidden", "")
+		for _, query := range []string{"", "?group=team-b"} {
+			body := m.expect(200, "web", route+query, "")
+			require.Contains(t, body, "web-2")
+			require.NotContains(t, body, "hidden")
+		}
+	}
+}
+
 // Every name and text outside the reader's rule has the word "hidden".
 func TestReaderOfOneComponent(t *testing.T) {
 	m := startTeams(t, options{})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -91,6 +92,10 @@ func (f *recordApplier) addPendingOrder() Result {
 
 	// Expired orders are removed lazily, when the next one is added.
 	isExpired := func(p PendingOrder) bool { return !p.Until.After(f.view.time) }
+	f.view.queue.add(g, nil) // for rule OrderDropped
+	for i := range g.Pending {
+		f.view.queue.add(g, g.Components[g.Pending[i].Component])
+	}
 	g.Pending = slices.DeleteFunc(g.Pending, isExpired)
 	if len(g.Pending) >= maxPendingOrders {
 		return f.result(Invalid, fmt.Sprintf("%d orders of the group are pending already",
@@ -144,6 +149,9 @@ func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
 	}
 	if s := f.component.Schedule(); s != nil && s.Sequence == d.Sequence {
 		f.component.Handover.Schedule = nil
+		if d.Decision != nil && f.group.has(feature.DroppedOrders) && !s.isFulfilledBy(f.component.Term) {
+			f.component.Handover.Dropped = newDroppedOrder("scheduled transfer", s.Sequence, f.view.time, d.Reason)
+		}
 		return f.appliedWithoutVersionBump()
 	}
 	if d.Decision != nil {

@@ -39,6 +39,21 @@ type ClockStep struct {
 	Until time.Time `json:"until,omitzero"`
 }
 
+// Misdates reports whether the step shows that a record was dated by a wrong clock.
+func (s *ClockStep) Misdates(sequence uint64) bool {
+	return (s.AheadSince != 0 && s.AheadSince <= sequence && sequence < s.Sequence) || (s.Sequence <= sequence && sequence < s.Undone)
+}
+
+// DateOf returns a time that was read from the clock of a past record, corrected by the later steps.
+func (v *View) DateOf(sequence uint64, at time.Time) time.Time {
+	for i := range v.clock.Steps {
+		if s := &v.clock.Steps[i]; s.Misdates(sequence) {
+			at = s.Corrected(at)
+		}
+	}
+	return at
+}
+
 // Corrected returns the true date, as far as it is known, of an event that was recorded before the
 // step took back a clock that was ahead, or between the step and its undoing.
 func (s *ClockStep) Corrected(at time.Time) time.Time {
@@ -75,10 +90,15 @@ type clockHistory struct {
 
 // TimeOf returns the time that the view will have after the next record.
 func (v *View) TimeOf(r *journal.Record) time.Time {
-	if r.Time.After(v.time) || (feature.ClockSteps.In(v.rulesVersion) && v.time.Sub(r.Time) > maxClockSkew && !r.Time.IsZero()) {
+	if r.Time.After(v.time) || v.IsStepBack(v.time, r.Time) {
 		return r.Time.UTC()
 	}
 	return v.time
+}
+
+// IsStepBack reports whether the times of two successive records make a [ClockStep] under the present rules.
+func (v *View) IsStepBack(from, to time.Time) bool {
+	return feature.ClockSteps.In(v.rulesVersion) && from.Sub(to) > maxClockSkew && !to.IsZero()
 }
 
 // ClockSteps returns the latest steps, the oldest first. The caller must not change them.

@@ -234,6 +234,7 @@ func groupRules() []func(*decider) {
 		(*decider).updateAllSilentAlert,
 		(*decider).updateCandidateFailingAlert,
 		(*decider).awaitHoldDowns,
+		(*decider).updateOrderDroppedAlert,
 		(*decider).forgetCandidatesOrGroup,
 	}
 }
@@ -265,7 +266,7 @@ func componentRules(version int) []func(*decider) {
 		rules = append(rules, (*decider).endFinishedElection, (*decider).updateLockAbandonedAlert)
 	}
 	if feature.Schedules.In(version) {
-		rules = append(rules, (*decider).decideSchedule)
+		rules = append(rules, (*decider).decideSchedule, (*decider).updateOrderDroppedAlert)
 	}
 	if feature.Forgetting.In(version) {
 		rules = append(rules, (*decider).forgetComponent)
@@ -327,6 +328,7 @@ const (
 	alertPublishedDrift     = "PublishedDrift"
 	alertTargetFailing      = "TargetFailing"
 	alertYieldBlocked       = "YieldBlocked"
+	alertOrderDropped       = "OrderDropped"
 	alertLeaderSilent       = "LeaderSilent"
 	alertObserversSilent    = "ObserversSilent"
 	alertSoleUnhealthy      = "SoleUnhealthy"

@@ -32,6 +32,7 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
 	}
 	f.callSuccessors(order)
 	f.component.mutableHandover().Transfer = order
+	f.component.Handover.Dropped = nil
 	f.view.addPendingTransfer(f.group, f.component)
 
 	// A transfer that an older journald would reject must not raise the group's

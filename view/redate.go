@@ -50,6 +50,17 @@ func (v *View) restoreDates(step *ClockStep) {
 			}
 			return step.Corrected(at)
 		})
+		for _, c := range g.Components {
+			v.restoreEndedTerm(g, c, step)
+		}
+	}
+}
+
+// restoreEndedTerm restores the start of the term that was open at a step, if it has become a session since.
+func (v *View) restoreEndedTerm(g *Group, c *Component, step *ClockStep) {
+	i := slices.IndexFunc(c.Sessions, func(s Session) bool { return s.Epoch != 0 && s.Epoch < step.Sequence && s.Ended >= step.Sequence })
+	if since, ok := v.clock.Moved[strconv.Quote(g.Name)+".Components"+strconv.Quote(c.Name)+".Term.Since"]; ok && i >= 0 {
+		c.Sessions[i].Since = timestampOf(since)
 	}
 }
 

@@ -70,6 +70,7 @@ func (f *recordApplier) applySchedule(d *journal.Schedule) Result {
 		Sequence: f.record.Sequence, At: d.At.UTC(), From: f.component.Term.Candidate,
 		To: d.To, Force: d.Force, Actor: d.Actor, Reason: d.Reason,
 	}
+	f.component.Handover.Dropped = nil
 	return f.appliedWithoutVersionBump()
 }
 
@@ -106,7 +107,7 @@ func (d *decider) decideSchedule() {
 	reject := func(why string) { decide(&journal.Reject{Sequence: s.Sequence, Order: newOrderFromJournald(why)}) }
 	isLate := d.deadlinePassed(s.At.Add(scheduleWindow))
 	switch t := c.Term; {
-	case t != nil && (t.Candidate == s.To || (s.To == "" && t.Candidate != s.From)):
+	case s.isFulfilledBy(t):
 		reject(t.Candidate + " leads already")
 	case isLate && obstacle == "":
 		reject("its time was missed by more than " + scheduleWindow.String())

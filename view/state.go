@@ -181,6 +181,8 @@ type Handover struct {
 	Transfer *Transfer `json:"transfer,omitzero"`
 	// Schedule is a transfer that waits for its time.
 	Schedule *Schedule `json:"schedule,omitzero"`
+	// Dropped is the last of these orders, if journald has given it up.
+	Dropped *droppedOrder `json:"dropped,omitzero"`
 	// ForcedTo is the candidate that must lead next after a forced
 	// transfer.
 	ForcedTo string `json:"forcedTo,omitzero"`

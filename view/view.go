@@ -450,6 +450,7 @@ func (f *recordApplier) refreshComponent(c *Component) {
 	f.group.index.updateStoppingLeaders(c)
 	c.updateLeaderless(f.group, f.view.time)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
+		c.Handover.Dropped = f.group.droppedTransfer(c, f.view.time)
 		c.Handover.Transfer = nil
 	}
 	f.view.queue.add(f.group, c)

@@ -13,9 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/lib/redact"
-	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/view"
 )
 
 // Exit codes of `journald check`, the same as for a Nagios plugin.
@@ -144,46 +143,48 @@ func checkCodeOf(ctx context.Context, err error) int {
 
 // collect asks the server for failed readiness checks and active alerts.
 func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport, error) {
-	concerns, err := k.failedReadiness(ctx)
+	concerns, err := k.readiness(ctx)
 	if err != nil {
 		return nil, err
 	}
+	report, list := &checkReport{}, &findings.List{}
+	list.AddOwn(concerns...)
 
 	groups, err := (&getCommand{remote: k.remote}).groups(ctx, group)
-	if err != nil && slices.ContainsFunc(concerns, func(c concern) bool { return c.code == checkCritical }) {
-		// The instance's own faults tell why it can't list the groups.
-		unlisted := concern{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}
-		return &checkReport{Concerns: append([]concern{unlisted}, concerns...)}, nil
-	}
-	if err != nil {
+	if err != nil && !slices.ContainsFunc(concerns, func(c api.Concern) bool { return c.Severity == api.Critical }) {
 		return nil, err
 	}
-
-	report := &checkReport{Concerns: concerns}
+	if err != nil { // the instance's own faults tell why it can't list the groups
+		groups, report.Concerns = nil, []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
+	}
 	for i := range groups {
-		g := &groups[i]
-		report.addAlerts(g.Name, g.Alerts)
-		report.addForced(g)
-		report.addUnobserved(g)
-		for j := range g.Components {
-			c := &g.Components[j]
+		list.AddGroup(&groups[i])
+		for j := range groups[i].Components {
 			report.Components++
-			if c.State() == "confirmed" && c.LeaderlessSince.IsZero() {
+			if c := &groups[i].Components[j]; c.State() == "confirmed" && c.LeaderlessSince.IsZero() {
 				report.Led++
 			}
-			report.addAlerts(g.Name+"/"+c.Component, c.Alerts)
-			report.addUnalerted(c)
 		}
-		report.addStandbys(g)
+	}
+	list.Sort()
+	for i := range list.Findings {
+		report.Concerns = append(report.Concerns, concernOf(&list.Findings[i]))
 	}
 	return report, nil
 }
 
-// failedReadiness returns the failed checks in the server's /readyz output.
+func concernOf(f *findings.Finding) concern {
+	c := concern{State: f.Severity, Name: f.Name, About: f.About(), Says: f.Says, code: checkWarning}
+	if f.Severity == api.Critical {
+		c.code = checkCritical
+	}
+	return c
+}
+
+// readiness returns the checks in the server's /readyz output.
 // Each line there has the form "MARK name: detail", where "[-]" marks a critical fault
-// and "[!]" a warning. The check of the targets is skipped, because alerts
-// already report failing targets.
-func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern, err error) {
+// and "[!]" a warning.
+func (k *checkCommand) readiness(ctx context.Context) (concerns []api.Concern, err error) {
 	// k.get can't be used: the body is plain text, and is needed even if the
 	// status is an error.
 	request, err := k.request(ctx, http.MethodGet, "/readyz?verbose", nil)
@@ -222,144 +223,19 @@ func (k *checkCommand) failedReadiness(ctx context.Context) (concerns []concern,
 	// A single instance that has started with a wrong clock has nothing else to compare it with.
 	if at, err := http.ParseTime(response.Header.Get("Date")); err == nil && time.Until(at).Abs() > api.MaxClockSkew {
 		says := api.DescribeSkew("journald", time.Until(at), "this machine") + api.ClockAdvice
-		concerns = append(concerns, concern{Name: "clock", Says: says, code: checkWarning})
+		concerns = append(concerns, api.Concern{Name: "clock", Severity: api.Warning, Detail: says})
 	}
 	for line := range strings.Lines(string(text)) {
 		mark, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		name, detail, _ := strings.Cut(rest, ": ")
-		code := map[string]int{"[-]": checkCritical, "[!]": checkWarning}[mark]
-		if code != checkOK && name != "targets" {
-			concerns = append(concerns, concern{Name: name, Says: detail, code: code})
-		}
+		severity := map[string]string{"[-]": api.Critical, "[!]": api.Warning}[mark]
+		concerns = append(concerns, api.Concern{Name: name, Severity: severity, Detail: detail})
 	}
 	return concerns, nil
 }
 
-func (r *checkReport) addAlerts(about string, alerts []view.Alert) {
-	for _, a := range alerts {
-		r.Concerns = append(r.Concerns, concern{
-			Name:  a.Name,
-			About: about,
-			Says:  a.Reason,
-			code:  alertSeverity(a.Name),
-		})
-	}
-}
-
-// addForced adds the leaders that fail their health checks and lead by a forced
-// transfer. These have no alert, since an operator wanted them.
-func (r *checkReport) addForced(g *api.GroupRow) {
-	for _, candidate := range g.Candidates {
-		for _, c := range g.Components {
-			if c.ForcedTransfer && c.Candidate == candidate.Name && candidate.Health == "fail" {
-				r.Concerns = append(r.Concerns, concern{
-					Name:  "ForcedTransfer",
-					About: g.Name + "/" + c.Component,
-					code:  checkWarning,
-					Says:  candidate.Name + " fails its health checks, and leads by a forced transfer",
-				})
-			}
-		}
-	}
-}
-
-// addUnobserved adds a warning if journald has lost sight of another system's
-// elections in the group, and so does not know the current leaders.
-func (r *checkReport) addUnobserved(g *api.GroupRow) {
-	var unobserved int
-	var since time.Time
-	var reason string
-	for i := range g.Components {
-		if at := g.Components[i].UnobservedSince; !at.IsZero() {
-			unobserved++
-			since, reason = at, g.Components[i].UnobservedReason
-		}
-	}
-
-	if unobserved > 0 {
-		r.Concerns = append(r.Concerns, concern{
-			Name:  "NotObserved",
-			About: g.Name,
-			code:  checkWarning,
-			Says: strings.TrimSuffix(fmt.Sprintf("the leaders of %s are not known since %s: %s",
-				plural(unobserved, "component"), since.UTC().Format(time.RFC3339), reason), ": "),
-		})
-	}
-}
-
-func (r *checkReport) warn(name, about, says string) {
-	r.Concerns = append(r.Concerns, concern{Name: name, About: about, Says: says, code: checkWarning})
-}
-
-// addUnalerted warns of a component without a working leader, if no alert does.
-func (r *checkReport) addUnalerted(c *api.ComponentRow) {
-	about := c.Group + "/" + c.Component
-	isCovered := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
-		return alertSeverity(a.Name) == checkCritical || a.Name == "LockAbandoned" || a.Name == "GrantedUnconfirmed"
-	})
-	switch since := c.LeaderlessSince.UTC().Format(time.RFC3339); {
-	case isCovered || c.State() == "unknown":
-	case c.LeaseExpired:
-		r.warn("LeaseExpired", about, c.Candidate+" has stopped renewing, and nobody has taken over")
-	case c.Unhealthy != "" && !c.ForcedTransfer:
-		r.warn("LeaderUnhealthy", about, c.Candidate+" is unhealthy: "+c.Unhealthy)
-	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
-		r.warn("LeaseExpired", about, c.LastHolder+" has lost its lock, and nobody has taken over")
-	case c.Overdue && c.Vacancy == journal.EndReleased:
-		r.warn("NoSuccessor", about, "nobody has led since an orderly stop at "+since+
-			"; if nobody should lead, `journald forget` ends the election")
-	case c.Overdue && c.Vacancy != journal.EndFinished:
-		r.warn("NoSuccessor", about, "nobody has led since "+since)
-	}
-	if c.UnfitStandbys != "" && c.State() != "unknown" {
-		r.warn("StandbyUnfit", about, c.UnfitStandbys)
-	}
-}
-
-// addStandbys warns of a pause, and of standbys that could not take over. One
-// that is dead may have been replaced, so it counts only if no other is left.
-func (r *checkReport) addStandbys(g *api.GroupRow) {
-	if g.Paused {
-		r.warn("Paused", g.Name, "there is no failover until it is resumed")
-	}
-	hasStandby, isExcluded, dead := map[string]bool{}, map[string]bool{}, map[string]string{}
-	for _, k := range g.Candidates {
-		isExcluded[k.Name] = k.Excluded
-		standsBy := slices.DeleteFunc(slices.Clone(k.Components), func(c string) bool { return slices.Contains(k.LedComponents, c) })
-		if !k.Joined || k.Excluded || len(standsBy) == 0 {
-			continue
-		}
-		isDead := k.Lapsed || !k.SilentSince.IsZero()
-		if k.Health == "fail" && !isDead {
-			r.warn("StandbyUnfit", g.Name, fmt.Sprintf("%s can't take over: %s: %s", k.Name, k.FailingCheck, k.FailureReason))
-		}
-		for _, component := range standsBy {
-			if hasStandby[component] = hasStandby[component] || !isDead; isDead {
-				dead[component] = k.Name
-			}
-		}
-	}
-	for _, c := range g.Components {
-		if name := dead[c.Component]; name != "" && !hasStandby[c.Component] && c.State() == "confirmed" {
-			r.warn("StandbyUnfit", g.Name+"/"+c.Component, "no standby is left, since "+name+" has stopped reporting")
-		} else if isExcluded[c.Candidate] && !hasStandby[c.Component] {
-			r.warn("StandbyUnfit", g.Name+"/"+c.Component, c.Candidate+" leads although it is excluded, and no standby could follow it")
-		}
-	}
-}
-
-// alertSeverity returns the exit code for an alert.
-func alertSeverity(alert string) int {
-	if api.AlertSeverity(alert) == api.Critical {
-		return checkCritical
-	}
-	return checkWarning
-}
-
-// summarize sorts the problems by their severity. The state of the report is
-// that of the worst one.
+// summarize gives the report the state of its first problem, which is the worst.
 func (r *checkReport) summarize() {
-	slices.SortStableFunc(r.Concerns, func(a, b concern) int { return b.code - a.code })
 	for i := range r.Concerns {
 		r.Concerns[i].State = stateName(r.Concerns[i].code)
 	}

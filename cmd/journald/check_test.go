@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/server"
 )
@@ -43,6 +44,12 @@ func TestCheck(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
 	require.Equal(t, "critical", said.State)
 	require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
+
+	// The status has the list from the server, as the page does.
+	s.must("pause", "demo", "--reason", "test")
+	_, lines, _ := strings.Cut(s.run("check").out, "\n")
+	require.Contains(t, lines, "warning: Paused of demo")
+	require.Contains(t, s.run("status").out, "\n\n"+lines)
 }
 
 // A failing leader is a warning, though an operator has forced the transfer.
@@ -104,11 +111,11 @@ func TestAlertSeverity(t *testing.T) {
 	compared := 0
 	for _, r := range file.Groups[0].Rules {
 		if !slices.Contains(own, r.Alert) {
-			require.Equal(t, r.Labels["severity"], stateName(alertSeverity(r.Alert)), r.Alert)
+			require.Equal(t, r.Labels["severity"], api.AlertSeverity(r.Alert), r.Alert)
 			compared++
 		}
 	}
-	require.Equal(t, 16, compared)
+	require.Equal(t, 17, compared)
 }
 
 func TestCheckOfAStartingServer(t *testing.T) {

@@ -71,6 +71,9 @@ func receiverListing(receivers []api.Receiver) *listing {
 		{header: "RECEIVER", cell: name},
 		{header: "KIND", cell: func(r *api.Receiver) string { return r.Kind }},
 		{header: "STATE", cell: func(r *api.Receiver) string {
+			if r.State != api.Failing && r.Skipped > 0 {
+				return r.State + ", but it has rejected " + plural(r.Skipped, "notification")
+			}
 			if r.State != api.Failing {
 				return r.State
 			}

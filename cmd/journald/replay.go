@@ -108,7 +108,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	}
 
 	out := &timelinePrinter{command: p, options: o}
-	o.Emit = out.printFunc()
+	o.Emit, o.Now = out.printFunc(), time.Now()
 	timeline := replay.NewTimeline(o)
 	summary, err := p.readTimeline(ctx, timeline, o)
 	isFromServer := isForbidden(err)

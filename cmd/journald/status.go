@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 )
 
@@ -26,7 +27,7 @@ func newStatus(r *remote) *cobra.Command {
 		Long: "Show journald itself, as the instance of --server sees it: the members and the active\n" +
 			"one, the copies of the journal, its size, whether leases can be renewed, and the\n" +
 			"observers, targets and receivers of notifications. A bucket is listed if its copies\n" +
-			"differ from the journal's. -o wide lists all.\n\n" +
+			"differ from the journal's. -o wide lists all. The findings of `journald check` follow.\n\n" +
 			"The exit code is 0 whenever the instance answers. For monitoring, use `journald check`.",
 		Example: "  journald status\n  journald status -o json",
 		Args:    cobra.NoArgs,
@@ -39,7 +40,7 @@ func newStatus(r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printStatus(out, status)
+			return printStatus(out, status, func() (*findings.List, error) { return r.findings(c.Context()) })
 		},
 	}
 	addOutputFlag(c, &format)
@@ -51,7 +52,39 @@ func (r *remote) status(ctx context.Context) (*api.Status, error) {
 	return &status, r.get(ctx, "/v1/status", &status)
 }
 
-func printStatus(p *printer, s *api.Status) error {
+// findingsTimeout is short, since an instance that is cut off has no answer.
+const findingsTimeout = 3 * time.Second
+
+func (r *remote) findings(ctx context.Context) (*findings.List, error) {
+	ctx, cancel := context.WithTimeout(ctx, findingsTimeout)
+	defer cancel()
+	var list findings.List
+	return &list, r.get(ctx, "/v1/findings?limit=20", &list)
+}
+
+// findingsText returns the first lines of `journald check`, or else journald's own faults.
+func findingsText(s *api.Status, read func() (*findings.List, error)) string {
+	list, err := read()
+	if err != nil {
+		list = &findings.List{}
+		list.AddOwn(s.Concerns...)
+		list.Sort()
+	}
+
+	var text strings.Builder
+	for i := range list.Findings {
+		c := concernOf(&list.Findings[i])
+		text.WriteString(c.State + ": " + c.text() + "\n")
+	}
+	if err != nil {
+		text.WriteString("This instance has not listed the findings about elections; try `journald check`.\n")
+	} else if list.More > 0 {
+		fmt.Fprintf(&text, "and %d more, which `journald check` lists\n", list.More)
+	}
+	return text.String()
+}
+
+func printStatus(p *printer, s *api.Status, readFindings func() (*findings.List, error)) error {
 	switch p.format {
 	case "json":
 		return p.json(s)
@@ -80,11 +113,8 @@ func printStatus(p *printer, s *api.Status) error {
 	}
 	fmt.Fprintf(&text, "Journal:  %s\n%sLeases:   %s\nSeen by:  %s\n",
 		sizeText(s.Size), archiveText(s.Archive), firstNonEmpty(renewable[s.Renewable], notKnown), printable(s.Instance))
-	if len(s.Concerns) > 0 {
-		text.WriteByte('\n')
-	}
-	for _, c := range s.Concerns {
-		text.WriteString(printable(c.Severity+": "+c.Name+": "+c.Detail) + "\n")
+	if lines := findingsText(s, readFindings); lines != "" {
+		text.WriteString("\n" + lines)
 	}
 	if _, err := io.WriteString(p.out, text.String()); err != nil {
 		return fmt.Errorf("write the status: %w", err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 )
 
 func TestStatusOfASingleInstance(t *testing.T) {
@@ -45,7 +47,7 @@ func TestStatusTable(t *testing.T) {
 		Observers: []api.ObserverState{{Name: "etcd", State: api.Observing}},
 		Targets:   []api.TargetSummary{{Name: "zk", Kind: "zookeeper/flink", State: "failing", Groups: 2, Components: map[string]int{"failing": 1, "in-sync": 3}}},
 		Concerns:  []api.Concern{{Name: "members", Severity: api.Warning, Detail: "2 of 3 reachable"}},
-	}))
+	}, func() (*findings.List, error) { return nil, io.EOF }))
 	require.Equal(t, `MEMBER  STATE      ROLE       VERSION    APPLIED
 a       reachable  standby    v2         7
 b       reachable  active     not known  not known
@@ -67,7 +69,7 @@ Leases:   not known
 Seen by:  a
 
 warning: members: 2 of 3 reachable
-`, out.String())
+`+"This instance has not listed the findings about elections; try `journald check`.\n", out.String())
 }
 
 func TestExitCodesOfMemberRemove(t *testing.T) {

@@ -157,6 +157,8 @@ type ComponentRow struct {
 	OnlyObserved bool `json:"onlyObserved,omitzero"`
 
 	Schedule *view.Schedule `json:"schedule,omitzero"` // a transfer that waits for its time
+	// ScheduleOverdue is set if that time has passed, and something is in the way.
+	ScheduleOverdue bool `json:"scheduleOverdue,omitzero"`
 
 	Yield *view.Yield `json:"yield,omitzero"` // the holder was told to yield
 	// ForcedTransfer is set if the holder got the term by a forced transfer,

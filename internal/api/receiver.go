@@ -11,6 +11,8 @@ type Receiver struct {
 	// failure of the last one.
 	Since time.Time `json:"since,omitzero"`
 	Fault string    `json:"fault,omitzero"`
+	// Skipped counts the notifications that it would not accept, until an hour after the last.
+	Skipped int `json:"skipped,omitzero"`
 }
 
 // States of a receiver, beside Unknown.

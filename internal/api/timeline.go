@@ -20,6 +20,7 @@ type Timeline struct {
 	Components []ComponentTimeline `json:"lanes"`    // ordered by group and component
 	Marks      []TimelineMark      `json:"marks"`    // of these lanes and their groups, the oldest first
 	Unobserved []UnobservedPeriod  `json:"unobserved,omitempty"`
+	Outages    []TimelineGap       `json:"outages,omitempty"` // of journald itself, the oldest first
 	Next       string              `json:"next,omitzero"`
 
 	// CompleteFrom is set if the server has not indexed the whole range.

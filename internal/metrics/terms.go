@@ -30,6 +30,9 @@ func (m *Metrics) groupTrack(g *view.Group) *tracker.Track {
 
 // follow passes a record to the tracks of the components with series. The caller must hold m.mu.
 func (m *Metrics) follow(r *journal.Record, result view.Result) {
+	if result.ClockStep != nil {
+		m.redate(result.ClockStep)
+	}
 	g := result.Group
 	if g == nil || m.view == nil {
 		return
@@ -48,6 +51,16 @@ func (m *Metrics) follow(r *journal.Record, result view.Result) {
 	}
 	if g.IsForgotten() {
 		delete(m.groups, g.Name)
+	}
+}
+
+func (m *Metrics) redate(step *view.ClockStep) {
+	for _, track := range m.groups {
+		track.Redate(step)
+	}
+	for _, stats := range m.components {
+		stats.track.Redate(step)
+		stats.scraped = 0 // a reset of the counter is better than one that stands still for as long as the step was
 	}
 }
 

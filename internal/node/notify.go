@@ -1,6 +1,9 @@
 package node
 
-import "github.com/leadership-journal/journald/internal/notify"
+import (
+	"github.com/leadership-journal/journald/internal/nats/identity"
+	"github.com/leadership-journal/journald/internal/notify"
+)
 
 // newNotifier returns the sender of notifications, or nil without receivers. A
 // new receiver is told of the records after since.
@@ -8,8 +11,10 @@ func (n *Node) newNotifier(since uint64) *notify.Notifier {
 	if len(n.effective.Notifications.Receivers) == 0 {
 		return nil
 	}
+	settings := notify.NewSettings(&n.effective.Config, n.Address())
+	settings.Journal = identity.Journal(n.Log.Identity()).ID()
 	return notify.New(notify.Options{
-		Settings:  notify.NewSettings(&n.effective.Config, n.Address()),
+		Settings:  settings,
 		Log:       n.Log,
 		Archive:   n.Archive,
 		Active:    func() bool { return n.Projector.Status().Active },

@@ -26,7 +26,7 @@ type postableAlert struct {
 	GeneratorURL string            `json:"generatorURL"`
 }
 
-func alertmanagerAlerts(message []notification, now time.Time) []postableAlert {
+func (e endpoint) alertmanagerAlerts(message []notification, now time.Time) []postableAlert {
 	alerts := make([]postableAlert, len(message))
 	for i := range message {
 		n, a := &message[i], &alerts[i]
@@ -51,6 +51,8 @@ func alertmanagerAlerts(message []notification, now time.Time) []postableAlert {
 			a.Labels["alertname"], a.Labels["severity"] = testName, "info"
 			a.Annotations, a.EndsAt = map[string]string{"summary": n.Text}, from.Add(newsLifetime)
 		}
+		a.Labels["journal"] = e.settings.Journal
+		maps.Copy(a.Labels, e.Labels)
 		maps.DeleteFunc(a.Labels, isEmpty)
 		maps.DeleteFunc(a.Annotations, isEmpty)
 	}

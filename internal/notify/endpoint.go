@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
@@ -40,7 +42,16 @@ func Test(ctx context.Context, settings *Settings, receiver *config.Receiver) er
 	return e.post(ctx, []notification{{Kind: kindTest, Time: time.Now().UTC(), Text: text, Link: e.page()}})
 }
 
-func (e endpoint) page() string { return strings.TrimSuffix(e.settings.Link, "/") + "/" }
+func (e endpoint) page() string { return e.settings.page() }
+
+func (e endpoint) wants(n *notification) bool {
+	events := config.AlertEvents
+	if n.Kind == kindLeader {
+		events = config.LeaderEvents
+	}
+	return e.Wants(events) &&
+		(len(e.Groups) == 0 || slices.ContainsFunc(e.Groups, func(pattern string) bool { return access.Match(pattern, n.Group) }))
+}
 
 // post makes one attempt to deliver a message.
 func (e endpoint) post(ctx context.Context, message []notification) error {
@@ -94,7 +105,7 @@ func (e endpoint) newRequest(ctx context.Context, message []notification) (*http
 		body, err = encode(slackMessage(message, e.page()))
 	case config.Alertmanager:
 		address.Path = strings.TrimSuffix(strings.TrimSuffix(address.Path, "/"), alertsPath) + alertsPath
-		body, err = encode(alertmanagerAlerts(message, time.Now()))
+		body, err = encode(e.alertmanagerAlerts(message, time.Now()))
 	default:
 		body, err = e.webhookMessage(message, header)
 	}

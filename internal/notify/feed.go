@@ -4,71 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"net/url"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay"
-	"github.com/leadership-journal/journald/replay/why"
 	"github.com/leadership-journal/journald/view"
 )
-
-// Kinds of notifications.
-const (
-	kindLeader   = "leader"
-	kindAlert    = "alert"
-	kindResolved = "resolved"
-	kindTest     = "test"
-)
-
-// Names of the notifications that are no alerts, for receivers that need a name.
-const (
-	leaderChanged = "LeaderChanged"
-	testName      = "NotificationTest"
-)
-
-// notification is one piece of news. Its JSON is part of a webhook's message.
-type notification struct {
-	Kind      string    `json:"kind"`
-	Sequence  uint64    `json:"sequence"` // of its record, which has no other notification
-	Time      time.Time `json:"time"`
-	Group     string    `json:"group,omitzero"`
-	Component string    `json:"component,omitzero"`
-
-	Leader   string `json:"leader,omitzero"`
-	Previous string `json:"previous,omitzero"`
-	Epoch    uint64 `json:"epoch,omitzero"`
-	Address  string `json:"address,omitzero"`
-
-	Cause *words.Cause `json:"cause,omitzero"` // why the previous leader has stopped
-
-	Alert    string `json:"alert,omitzero"`
-	Severity string `json:"severity,omitzero"`
-	Reason   string `json:"reason,omitzero"`
-
-	Text string `json:"text"`
-	Link string `json:"link"`
-
-	why string // the part of Text that `journald why` says
-}
-
-func (n *notification) subject() string { return strings.Trim(n.Group+"/"+n.Component, "/") }
-
-// messageID identifies a message. The time tells those of different journals apart.
-func messageID(message []notification) string {
-	first, last := &message[0], &message[len(message)-1]
-	return fmt.Sprintf("%d-%d-%d", first.Sequence, last.Sequence, last.Time.UnixNano())
-}
 
 // The kinds of a timeline's entries from which notifications are made.
 const (
@@ -81,45 +25,50 @@ const (
 // that a mass failover causes few reads of the journal.
 const recentRecords = 8192
 
-// feed turns records into the notifications of one receiver. They depend on the
-// records alone, so every instance makes the same ones.
+// feed turns records into notifications. They depend on the records alone, so every
+// instance makes the same ones.
 type feed struct {
-	endpoint endpoint
-	log      history.Log
+	opts     *Options
+	wants    func(*notification) bool
+	after    uint64 // there are no notifications up to this record
 	timeline *replay.Timeline
 	entries  []*replay.Entry // of the record that is being added
 	recent   *simplelru.LRU[uint64, journal.Record]
+	changes  *simplelru.LRU[*view.Component, *notification] // the last one with a cause
 }
 
-// newFeed returns a feed that needs the records after start, and has
-// notifications for those after the sequence delivered.
-func newFeed(e endpoint, log history.Log, start *view.View, delivered uint64) *feed {
-	f := &feed{endpoint: e, log: log}
-	f.recent, _ = simplelru.NewLRU[uint64, journal.Record](recentRecords, nil) // the size is valid
+// startAt makes the feed need the records after a view.
+func (f *feed) startAt(start *view.View) {
+	f.changes, _ = simplelru.NewLRU[*view.Component, *notification](maxPending, nil) // the size is valid
+	f.recent, _ = simplelru.NewLRU[uint64, journal.Record](recentRecords, nil)       // the size is valid
 	f.timeline = replay.NewTimeline(replay.Options{
 		Start:     start,
 		NoSummary: true,
-		From:      replay.Position{Sequence: delivered + 1},
+		From:      replay.Position{Sequence: f.after + 1},
 		Kinds:     []string{entryConfirmed, entryAlert, entryClear},
 		Emit: func(entry *replay.Entry) error {
 			f.entries = append(f.entries, entry)
 			return nil
 		},
 	})
-	return f
 }
 
 // sequence returns that of the newest record that was added.
 func (f *feed) sequence() uint64 { return f.timeline.View().Sequence() }
 
-func (f *feed) wants(events, group string) bool {
-	groups := f.endpoint.Groups
-	return f.endpoint.Wants(events) &&
-		(len(groups) == 0 || slices.ContainsFunc(groups, func(pattern string) bool { return access.Match(pattern, group) }))
+func (f *feed) addAll(ctx context.Context, batch []journal.Record) (all []*notification, _ error) {
+	for i := range batch {
+		found, err := f.add(ctx, &batch[i])
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
 }
 
 // add applies the next record, and returns its notifications.
-func (f *feed) add(ctx context.Context, r *journal.Record) (found []notification, err error) {
+func (f *feed) add(ctx context.Context, r *journal.Record) (found []*notification, err error) {
 	var shown uint64 // the record of the component's leader info so far
 	if _, c := f.timeline.View().Lookup(r); c != nil && c.Intent != nil {
 		shown = c.Intent.Sequence
@@ -130,30 +79,57 @@ func (f *feed) add(ctx context.Context, r *journal.Record) (found []notification
 	}
 	f.remember(r)
 
+	c := f.timeline.View().Component(r.Event.Group, r.Event.Component)
 	for _, e := range f.entries {
-		n := notification{Sequence: e.Sequence, Time: e.Time, Group: e.Group, Component: e.Component}
-		switch {
-		case e.What != entryConfirmed && f.wants(config.AlertEvents, e.Group):
-			n.Kind, n.Alert, n.Reason, n.Text = kindAlert, e.Name, e.Reason, strings.TrimSuffix(e.Says, ".")+"."
-			n.Text = words.ShortenTimes(words.ShortID(n.Text), e.Time)
-			if e.What == entryClear {
-				n.Kind = kindResolved
+		if n := f.notificationOf(e, shown); n != nil && f.wants(n) {
+			if err := f.complete(ctx, n); err != nil {
+				return nil, err
 			}
-		case e.What == entryConfirmed && f.wants(config.LeaderEvents, e.Group):
-			previous, isNew := f.predecessor(e, shown)
-			if !isNew {
-				continue
+			if found = append(found, n); n.Cause != nil && n.Kind != kindResolved {
+				f.changes.Add(c, n)
 			}
-			n.Kind, n.Leader, n.Previous, n.Epoch, n.Address = kindLeader, e.Candidate, previous, e.Epoch, e.Address
-		default:
-			continue
 		}
-		if err := f.complete(ctx, &n); err != nil {
-			return nil, err
-		}
-		found = append(found, n)
+	}
+	if _, isWatch := r.Event.Data.(*journal.Watch); isWatch && found == nil {
+		return f.amend(ctx, c, r.Sequence)
 	}
 	return found, nil
+}
+
+// notificationOf returns nil if an entry is no news.
+func (f *feed) notificationOf(e *replay.Entry, shown uint64) *notification {
+	n := &notification{Sequence: e.Sequence, Time: e.Time, Group: e.Group, Component: e.Component}
+	if e.What == entryConfirmed {
+		previous, isNew := f.predecessor(e, shown)
+		if !isNew {
+			return nil
+		}
+		n.Kind, n.Leader, n.Previous, n.Epoch, n.Address = kindLeader, e.Candidate, previous, e.Epoch, e.Address
+		return n
+	}
+	n.Kind, n.Alert, n.Reason = kindAlert, e.Name, e.Reason
+	if e.What == entryClear {
+		n.Kind = kindResolved
+		c := f.timeline.View().Component(e.Group, e.Component)
+		if e.Name == noLeader && c != nil && c.Term != nil && c.Term.StoppedAt().IsZero() {
+			n.Leader, n.Epoch = c.Term.Candidate, c.Term.Epoch
+		}
+	}
+	return n
+}
+
+// amend explains the last change of a component again, since an observer may find its cause a moment later.
+func (f *feed) amend(ctx context.Context, c *view.Component, sequence uint64) ([]*notification, error) {
+	last, ok := f.changes.Get(c)
+	if !ok || c.Epoch > last.Sequence || (last.Leader != "" && (c.Term == nil || !c.Term.StoppedAt().IsZero())) {
+		return nil, nil
+	}
+	n := *last
+	n.Sequence, n.amends = sequence, last.Sequence
+	if err := f.complete(ctx, &n); err != nil || n.Text == last.Text {
+		return nil, err
+	}
+	return []*notification{&n}, nil
 }
 
 // predecessor returns the leader before a confirmed one. isNew is false if the
@@ -170,57 +146,31 @@ func (f *feed) predecessor(confirmed *replay.Entry, shown uint64) (previous stri
 }
 
 // activeAlerts returns a notification for each alert that has not ended, the oldest first.
-func (f *feed) activeAlerts(ctx context.Context) (active []notification, err error) {
+func (f *feed) activeAlerts(ctx context.Context, wants func(*notification) bool) (active []*notification, err error) {
 	add := func(group, component string, alerts []view.Alert) {
 		for _, a := range alerts {
-			active = append(active, notification{
+			n := &notification{
 				Kind: kindAlert, Sequence: a.Sequence, Time: a.Since, Group: group, Component: component, Alert: a.Name, Reason: a.Reason,
-			})
-		}
-	}
-	for name, g := range f.timeline.View().Groups() {
-		if f.wants(config.AlertEvents, name) {
-			add(name, "", g.Alerts)
-			for _, c := range g.Components {
-				add(name, c.Name, c.Alerts)
+			}
+			if wants(n) {
+				active = append(active, n)
 			}
 		}
 	}
+	for name, g := range f.timeline.View().Groups() {
+		add(name, "", g.Alerts)
+		for _, c := range g.Components {
+			add(name, c.Name, c.Alerts)
+		}
+	}
 
-	slices.SortFunc(active, func(a, b notification) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	slices.SortFunc(active, func(a, b *notification) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	for i := range active {
-		if err := f.complete(ctx, &active[i]); err != nil {
+		if err := f.complete(ctx, active[i]); err != nil {
 			return nil, err
 		}
 	}
 	return active, nil
-}
-
-// complete adds the severity, a link to the page at that moment, and the sentence of `why`.
-func (f *feed) complete(ctx context.Context, n *notification) error {
-	if n.Alert != "" {
-		n.Severity = api.AlertSeverity(n.Alert)
-	}
-	place := url.Values{"group": {n.Group}, "at": {n.Time.Format(time.RFC3339Nano)}}
-	if n.Component != "" {
-		place.Set("component", n.Component)
-		inquiry := why.New(n.Group, n.Component)
-		answer, err := inquiry.Ask(
-			func() (*why.Answer, error) { return inquiry.Explain(f.timeline.View()) },
-			func(sequences []uint64) (map[uint64]journal.Record, error) { return f.find(ctx, sequences) })
-		switch {
-		case errors.Is(err, journal.ErrArchive) && ctx.Err() == nil:
-			n.why = "The cause is not known, because the archive can't be read."
-		case err != nil:
-			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
-		case n.Kind == kindLeader:
-			n.why, n.Cause, n.Previous = answer.Summary(), answer.Cause, answer.Previous
-		default:
-			n.why = answer.Summary()
-		}
-	}
-	n.Text, n.Link = strings.TrimSpace(n.Text+" "+n.why), f.endpoint.page()+"?"+place.Encode()
-	return nil
 }
 
 func (f *feed) find(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
@@ -230,8 +180,8 @@ func (f *feed) find(ctx context.Context, sequences []uint64) (map[uint64]journal
 			found[sequence] = r
 			continue
 		}
-		records, err := f.log.Read(ctx, sequence, 1)
-		if err != nil {
+		records, err := f.opts.Log.Read(ctx, sequence, 1)
+		if err != nil && !errors.Is(err, api.ErrLost) {
 			return nil, err
 		}
 		for i := range records {

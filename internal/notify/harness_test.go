@@ -39,6 +39,7 @@ type notification struct {
 	Previous  string    `json:"previous"`
 	Epoch     uint64    `json:"epoch"`
 	Address   string    `json:"address"`
+	Downtime  float64   `json:"downtimeSeconds"`
 	Alert     string    `json:"alert"`
 	Severity  string    `json:"severity"`
 	Text      string    `json:"text"`

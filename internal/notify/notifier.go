@@ -1,24 +1,27 @@
 // Package notify tells other systems of changes of leader and of alerts.
 //
-// The journal is the queue. On the active instance, each receiver has a sender
-// that follows it from a stored position:
+// The journal is the queue. On the active instance, one feed follows it, and each
+// receiver has a sender that takes its notifications from a stored position on:
 //
-//	journal --> feed --> sender --> endpoint --> receiver
-//	                       |
-//	                       +--> position, in a bucket that all instances share
+//	journal --> feed --> backlog --> sender --> endpoint --> receiver
+//	                                   |
+//	                                   +--> position, in a bucket that all instances share
 //
 // The position moves only after the receiver has accepted a message, so each
 // notification arrives at least once, and for the first time in the journal's
-// order. Senders share nothing, not even a view, so a receiver that is down
+// order. The feed waits for no sender, so a receiver that is down
 // delays neither another one nor an election.
 package notify
 
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,7 +37,10 @@ import (
 type Settings struct {
 	config.Notifications
 	Kubernetes config.Kubernetes
+	Journal    string // its id, which tells installations apart
 }
+
+func (s *Settings) page() string { return strings.TrimSuffix(s.Link, "/") + "/" }
 
 // NewSettings returns the settings of a journald that listens on address, from
 // which the default link is made.
@@ -47,7 +53,7 @@ func NewSettings(c *config.Config, address string) *Settings {
 	if c.TLS.Cert != "" {
 		scheme = "https://"
 	}
-	s := &Settings{c.Notifications, c.Kubernetes}
+	s := &Settings{Notifications: c.Notifications, Kubernetes: c.Kubernetes}
 	s.Link = cmp.Or(s.Link, scheme+net.JoinHostPort(host, port))
 	return s
 }
@@ -88,31 +94,27 @@ const (
 
 // Run works until ctx ends. It logs errors, and tries again.
 func (n *Notifier) Run(ctx context.Context) error {
-	var senders sync.WaitGroup
-	for i := range n.opts.Settings.Receivers {
-		receiver := &n.opts.Settings.Receivers[i]
-		senders.Go(func() {
-			for ctx.Err() == nil {
-				if err := n.sendWhileActive(ctx, receiver); err != nil && ctx.Err() == nil {
-					n.opts.Logger.ErrorContext(ctx, "notifications are interrupted",
-						"receiver", receiver.Name, "error", err, "retryIn", restartDelay)
-					sleep.For(ctx, restartDelay)
-				}
-			}
-		})
-	}
-	senders.Wait()
-	<-ctx.Done()
+	repeat(ctx, n.opts.Logger, n.sendWhileActive)
 	return nil
 }
 
-// sendWhileActive waits until this instance is the active one, and runs a
-// sender until it no longer is.
-func (n *Notifier) sendWhileActive(ctx context.Context, receiver *config.Receiver) error {
+func repeat(ctx context.Context, logger *slog.Logger, work func(context.Context) error) {
+	for ctx.Err() == nil {
+		if err := work(ctx); err != nil && ctx.Err() == nil {
+			logger.ErrorContext(ctx, "notifications are interrupted", "error", err, "retryIn", restartDelay)
+			sleep.For(ctx, restartDelay)
+		}
+	}
+}
+
+// sendWhileActive waits until this instance is the active one, and sends until it no longer is.
+func (n *Notifier) sendWhileActive(ctx context.Context) error {
 	// A standby creates the position too. What happens from its start until its
 	// takeover is thus delivered, even if the active instance lacks the receiver.
-	if err := n.positions.create(ctx, receiver.Name, position{Delivered: n.opts.Since}); err != nil {
-		return err
+	for _, receiver := range n.endpoints() {
+		if err := n.positions.create(ctx, receiver.Name, position{Delivered: n.opts.Since}); err != nil {
+			return err
+		}
 	}
 	for !n.opts.Active() {
 		if !sleep.For(ctx, activeInterval) {
@@ -132,11 +134,70 @@ func (n *Notifier) sendWhileActive(ctx context.Context, receiver *config.Receive
 		}
 	})
 
-	s := &sender{Notifier: n, endpoint: endpoint{receiver, n.opts.Settings}}
-	if err := s.run(ctx); ctx.Err() == nil {
+	if err := n.send(ctx); ctx.Err() == nil {
 		return err
 	}
 	return nil
+}
+
+func (n *Notifier) endpoints() (all []endpoint) {
+	for i := range n.opts.Settings.Receivers {
+		all = append(all, endpoint{&n.opts.Settings.Receivers[i], n.opts.Settings})
+	}
+	return all
+}
+
+// send runs the feed and the senders, until ctx ends or the feed fails.
+func (n *Notifier) send(ctx context.Context) error {
+	end, err := n.opts.Log.Last(ctx)
+	if err != nil {
+		return fmt.Errorf("find the end of the journal: %w", err)
+	}
+	start, err := n.commonStart(ctx, end)
+	if err != nil {
+		return err
+	}
+	endpoints := n.endpoints()
+	f, err := openFeed(ctx, &n.opts, start, func(news *notification) bool {
+		return slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.wants(news) })
+	})
+	if err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	var senders sync.WaitGroup
+	defer senders.Wait()
+	defer cancel()
+	shared := newBacklog(f)
+	for _, e := range endpoints {
+		senders.Go(func() {
+			repeat(ctx, n.opts.Logger.With("receiver", e.Name), func(ctx context.Context) error {
+				return (&sender{Notifier: n, endpoint: e, backlog: shared}).run(ctx)
+			})
+		})
+	}
+	return shared.fill(ctx)
+}
+
+// commonStart returns the oldest position of the receivers that were working when the last
+// one was saved. The others catch up by themselves, so that they delay nobody.
+func (n *Notifier) commonStart(ctx context.Context, end uint64) (uint64, error) {
+	var all []position
+	for _, e := range n.endpoints() {
+		p, err := n.positions.load(ctx, e.Name)
+		if err != nil {
+			return 0, err
+		}
+		all = append(all, p)
+	}
+	newest := slices.MaxFunc(all, func(a, b position) int { return a.SavedAt.Compare(b.SavedAt) })
+	for _, p := range all {
+		if p.Fault == "" && newest.SavedAt.Sub(p.SavedAt) < 3*refreshInterval {
+			end = min(end, p.Delivered)
+		}
+	}
+	return end, nil
 }
 
 // Receivers returns the state of each receiver, as the active instance has stored it.
@@ -145,7 +206,9 @@ func (n *Notifier) Receivers(ctx context.Context) []api.Receiver {
 	for i := range n.opts.Settings.Receivers {
 		receiver := &n.opts.Settings.Receivers[i]
 		state := api.Receiver{Name: receiver.Name, Kind: receiver.Kind, State: api.Unknown}
-		switch p, err := n.positions.load(ctx, receiver.Name); {
+		p, err := n.positions.load(ctx, receiver.Name)
+		state.Skipped = p.recentlySkipped()
+		switch {
 		case err != nil: // the status of the streams tells why
 		case p.Fault != "":
 			state.State, state.Since, state.Fault = api.Failing, p.FailingSince, p.Fault

@@ -45,7 +45,8 @@ func TestWebhookGetsASignedFailover(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(i.get("/v1/groups/demo/components/web/why?at="+link.Query().Get("at"))), &answer))
 	require.Equal(t, notification{
 		Kind: "leader", Sequence: n.Epoch + 1, Time: n.Time, Group: "demo", Component: "web",
-		Leader: "web-2", Previous: "web-1", Epoch: n.Epoch, Address: "http://web-2", Text: answer.Summary(), Link: n.Link,
+		Leader: "web-2", Previous: "web-1", Epoch: n.Epoch, Address: "http://web-2", Downtime: answer.Downtime,
+		Text: answer.Summary(), Link: n.Link,
 	}, n)
 
 	r := hook.await(2, http.StatusOK)[1]
@@ -83,6 +84,7 @@ func TestReceiversGetTheirGroupsAndEvents(t *testing.T) {
 	team, alerts := newReceiver(t, "team", config.Webhook), newReceiver(t, "alerts", config.Webhook)
 	team.Groups, team.Events, alerts.Events = []string{"pay-*"}, []string{config.LeaderEvents}, []string{config.AlertEvents}
 	pager := newReceiver(t, "pager", config.Alertmanager)
+	pager.Labels = map[string]string{"cluster": "eu"}
 	c := settings(t, team, alerts, pager)
 	c.Defaults.Policy.ConfirmWithin = policy.Duration(time.Second)
 	i := start(t, c)
@@ -98,8 +100,10 @@ func TestReceiversGetTheirGroupsAndEvents(t *testing.T) {
 		r := pager.await(count, http.StatusOK)[count-1]
 		require.Equal(t, "/SECRET/api/v2/alerts", r.path)
 		require.NoError(t, json.Unmarshal(bytes.Trim(r.body, "[]"), &alert))
-		require.Equal(t,
-			map[string]string{"alertname": "GrantedUnconfirmed", "severity": "warning", "group": "pay-eu", "component": "web"}, alert.Labels)
+		require.Equal(t, map[string]string{
+			"alertname": "GrantedUnconfirmed", "severity": "warning", "group": "pay-eu", "component": "web",
+			"journal": i.Log.Identity()[:16], "cluster": "eu",
+		}, alert.Labels)
 		return alert
 	}
 	raised := alerts.accepted(1)[0]
@@ -113,6 +117,7 @@ func TestReceiversGetTheirGroupsAndEvents(t *testing.T) {
 	// An Alertmanager is also told of the alerts that began before it was added.
 	require.NoError(t, i.Close())
 	pager = newReceiver(t, "added", config.Alertmanager)
+	pager.Labels = map[string]string{"cluster": "eu"}
 	c.Notifications.Receivers[2] = pager.Receiver
 	i = start(t, c)
 	require.Equal(t, firing.Annotations, posted(1).Annotations)

@@ -27,6 +27,16 @@ type position struct {
 	Fault        string    `json:"fault,omitzero"` // of the last attempt
 	FailingSince time.Time `json:"failingSince,omitzero"`
 	SavedAt      time.Time `json:"savedAt,omitzero"`
+
+	Skipped   int       `json:"skipped,omitzero"` // notifications that the receiver would not accept
+	SkippedAt time.Time `json:"skippedAt,omitzero"`
+}
+
+func (p *position) recentlySkipped() int {
+	if time.Since(p.SkippedAt).Abs() > skipShownFor {
+		return 0
+	}
+	return p.Skipped
 }
 
 // positions stores a position for each receiver, in a bucket that is created on

@@ -4,16 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/lib/retry"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
-	"github.com/leadership-journal/journald/journal"
 )
 
 const (
@@ -25,115 +20,131 @@ const (
 	// refreshInterval is how often an idle sender saves its position, and
 	// repeats the active alerts to an Alertmanager.
 	refreshInterval = time.Minute
-
-	minRetryWait, maxRetryWait = 250 * time.Millisecond, time.Minute
 )
 
 // sender notifies one receiver during one period in which its instance is active.
 type sender struct {
 	*Notifier
 	endpoint endpoint
-	feed     *feed
+	backlog  *backlog
 	position position
-	backlog  uint64 // the newest record at the start
+	startEnd uint64 // the newest record at the start
 
-	pending     []notification // of the records after position.Delivered
+	cursor      uint64         // the newest record that was read
+	pending     []notification // up to the cursor
 	first, last time.Time      // when the first and the last of them were found
 	refreshAt   time.Time
+
+	// own replaces the backlog while the receiver works and is too far behind for it.
+	own     *feed
+	ownNews []*notification
+
+	rejected rejected
 }
 
 // run sends until ctx ends, or the journal or the bucket fails.
-func (s *sender) run(ctx context.Context) error {
-	if err := s.resume(ctx); err != nil {
+func (s *sender) run(ctx context.Context) (err error) {
+	// The bucket may have been deleted.
+	if err := s.positions.create(ctx, s.endpoint.Name, position{Delivered: s.opts.Since}); err != nil {
 		return err
 	}
-
-	ctx, cancel := context.WithCancelCause(ctx)
-	var follower sync.WaitGroup
-	defer follower.Wait()
-	defer cancel(nil)
-	batches, from := make(chan []journal.Record), s.feed.sequence()+1
-	follower.Go(func() {
-		cancel(s.opts.Log.Follow(ctx, from, func(batch []journal.Record) error {
-			select {
-			case batches <- batch:
-				return nil
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		}))
-	})
-
-	for {
-		var err error
-		select {
-		case batch := <-batches:
-			err = s.read(ctx, batch)
-		case <-s.due():
-			err = s.act(ctx)
-		case <-ctx.Done():
-			err = fmt.Errorf("follow the journal: %w", context.Cause(ctx))
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-// resume loads the position, and the newest snapshot that is not after it.
-func (s *sender) resume(ctx context.Context) (err error) {
 	p := &s.position
 	if *p, err = s.positions.load(ctx, s.endpoint.Name); err != nil {
 		return err
 	}
-	if s.backlog, err = s.opts.Log.Last(ctx); err != nil {
+	if s.startEnd, err = s.opts.Log.Last(ctx); err != nil {
 		return fmt.Errorf("find the end of the journal: %w", err)
 	}
 	// The journal is shorter than the position if it alone was restored from a backup.
-	p.Delivered, p.Sending = min(p.Delivered, s.backlog), min(p.Sending, s.backlog)
-
-	start, err := s.opts.Archive.View(ctx, func(snapshot archive.Snapshot) bool { return snapshot.Sequence <= p.Delivered })
-	if err != nil {
-		return fmt.Errorf("read a snapshot: %w", err)
+	p.Delivered, p.Sending = min(p.Delivered, s.startEnd), min(p.Sending, s.startEnd)
+	s.cursor = p.Delivered
+	for err = s.save(ctx); err == nil; {
+		if err = s.step(ctx); errors.Is(err, errRepaired) {
+			err = s.advance(ctx)
+		}
 	}
-	s.feed = newFeed(s.endpoint, s.opts.Log, start, p.Delivered)
-	return s.save(ctx)
+	return err
 }
 
-func (s *sender) read(ctx context.Context, batch []journal.Record) error {
-	for i := range batch {
-		found, err := s.feed.add(ctx, &batch[i])
-		if err != nil {
-			return err
+func (s *sender) step(ctx context.Context) (err error) {
+	news, end, changed := s.backlog.after(s.cursor)
+	if changed != nil {
+		s.own, s.ownNews = nil, nil
+	} else if news, end, err = s.catchUp(ctx, end); err != nil {
+		return err
+	}
+	if isFull := s.take(news, end); isFull {
+		return s.flush(ctx)
+	}
+	if changed == nil {
+		return nil
+	}
+
+	var due <-chan time.Time
+	if end >= s.startEnd { // else the rest of an unfinished message may be missing
+		due = time.After(s.untilDue())
+	}
+	select {
+	case <-changed:
+		return nil
+	case <-due:
+		return s.act(ctx)
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// catchUp reads the next notifications from the journal, on the way to a sequence.
+func (s *sender) catchUp(ctx context.Context, to uint64) (_ []*notification, end uint64, err error) {
+	if s.own == nil {
+		if s.own, err = openFeed(ctx, &s.opts, s.cursor, s.endpoint.wants); err != nil {
+			return nil, 0, err
 		}
-		if len(found) > 0 {
+	}
+	if s.ownNews = newsAfter(s.ownNews, s.cursor); s.own.sequence() <= s.cursor {
+		err = s.own.follow(ctx, new(sync.Mutex), func(found []*notification, end uint64) bool {
+			s.ownNews = append(s.ownNews, found...)
+			return end < to && len(s.ownNews) < maxPending
+		})
+	}
+	return s.ownNews, s.own.sequence(), err
+}
+
+// take moves the cursor toward end, and reports whether a message is complete: it is full,
+// or the same as an unfinished one.
+func (s *sender) take(news []*notification, end uint64) (isFull bool) {
+	if unfinished := s.position.Sending; s.cursor < unfinished && unfinished <= end {
+		end, isFull = unfinished, true
+	}
+	for _, n := range news {
+		switch {
+		case n.Sequence > end || !s.endpoint.wants(n):
+		case n.amends != 0:
+			if i := slices.IndexFunc(s.pending, func(p notification) bool { return p.Sequence == n.amends }); i >= 0 {
+				s.pending[i] = *n
+				s.pending[i].Sequence = n.amends
+			}
+		default:
 			if s.last = time.Now(); len(s.pending) == 0 {
 				s.first = s.last
 			}
-			s.pending = append(s.pending, found...)
-		}
-
-		endsUnfinishedMessage := batch[i].Sequence == s.position.Sending
-		if endsUnfinishedMessage || len(s.pending) >= maxPending {
-			if err := s.flush(ctx); err != nil {
-				return err
+			if s.pending = append(s.pending, *n); len(s.pending) >= maxPending {
+				end, isFull = n.Sequence, true
 			}
 		}
 	}
-	return nil
+	s.cursor = max(s.cursor, end)
+	return isFull
 }
 
-// due returns a channel that is ready when it is time to act. That is never before the
-// backlog has been read, which has the rest of an unfinished message.
-func (s *sender) due() <-chan time.Time {
+func (s *sender) untilDue() time.Duration {
 	switch wait := time.Duration(s.opts.Settings.GroupWait); {
-	case s.feed.sequence() < s.backlog:
-		return nil
-	case len(s.pending) == 0:
-		return time.After(time.Until(s.refreshAt))
-	default:
-		return time.After(min(time.Until(s.last.Add(wait)), time.Until(s.first.Add(maxGroupWaits*wait))))
+	case len(s.pending) > 0:
+		return min(time.Until(s.last.Add(wait)), time.Until(s.first.Add(maxGroupWaits*wait)))
+	case s.rejected.count > 0:
+		return min(time.Until(s.rejected.retryAt), time.Until(s.refreshAt))
 	}
+	return time.Until(s.refreshAt)
 }
 
 // act sends the pending notifications, and then does the refresh if it is due.
@@ -148,27 +159,33 @@ func (s *sender) act(ctx context.Context) error {
 
 	// An Alertmanager forgets its alerts at a restart, and resolves those that
 	// are not repeated.
-	active, err := s.feed.activeAlerts(ctx)
+	active, err := s.backlog.activeAlerts(ctx, s.endpoint, s.cursor)
 	if err != nil || len(active) == 0 {
 		return err
 	}
 	for part := range slices.Chunk(active, maxPending) {
-		if err := s.deliver(ctx, part); err != nil {
+		message := make([]notification, len(part))
+		for i, n := range part {
+			message[i] = *n
+		}
+		if err := s.deliver(ctx, message, func(context.Context, []notification, bool) error { return nil }); err != nil {
 			return err
 		}
 	}
 	return s.advance(ctx)
 }
 
-// flush delivers the pending notifications, if any, and moves the position to
-// the newest record that was read.
+// flush delivers the pending notifications, if any, and moves the position.
 func (s *sender) flush(ctx context.Context) error {
+	if err := s.retryRejected(ctx); err != nil {
+		return err
+	}
 	if len(s.pending) > 0 {
-		s.position.Sending = s.feed.sequence()
+		s.position.Sending = s.cursor
 		if err := s.save(ctx); err != nil {
 			return err
 		}
-		if err := s.deliver(ctx, s.pending); err != nil {
+		if err := s.deliver(ctx, s.pending, s.noteAnswer); err != nil {
 			return err
 		}
 		s.pending = nil
@@ -177,47 +194,18 @@ func (s *sender) flush(ctx context.Context) error {
 }
 
 func (s *sender) advance(ctx context.Context) error {
-	if s.position.Fault != "" {
-		s.opts.Logger.InfoContext(ctx, "a receiver has all its notifications again", "receiver", s.endpoint.Name)
+	p := &s.position
+	if s.rejected.count > 0 {
+		p.Delivered, p.Sending = s.rejected.first.Sequence-1, 0
+		return s.save(ctx)
 	}
-	s.position = position{Delivered: s.feed.sequence()}
+	if p.Fault != "" {
+		s.opts.Logger.InfoContext(ctx, "a receiver accepts its notifications again", "receiver", s.endpoint.Name)
+	}
+	*p = position{Delivered: s.cursor, Skipped: p.Skipped, SkippedAt: p.SkippedAt}
 	return s.save(ctx)
 }
 
 func (s *sender) save(ctx context.Context) error {
 	return s.positions.save(ctx, s.endpoint.Name, s.position)
-}
-
-// deliver posts a message until the receiver accepts it. Every refusal counts as
-// temporary, since an operator can mend a wrong URL or token.
-func (s *sender) deliver(ctx context.Context, message []notification) error {
-	for wait := range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		err := s.endpoint.post(ctx, message)
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-
-		refused, isRefusal := errors.AsType[*refusal](err)
-		if half := len(message) / 2; isRefusal && refused.status == http.StatusRequestEntityTooLarge && half > 0 {
-			if err := s.deliver(ctx, message[:half]); err != nil {
-				return err
-			}
-			return s.deliver(ctx, message[half:])
-		}
-
-		var longer time.Duration
-		if isRefusal {
-			longer = max(refused.retryAfter-wait, 0)
-		}
-		s.opts.Logger.WarnContext(ctx, "a notification was not delivered", "receiver", s.endpoint.Name, "error", err, "retryIn", wait+longer)
-		if s.position.Fault == "" {
-			s.position.FailingSince = time.Now().UTC()
-		}
-		s.position.Fault = err.Error()
-		if err := s.save(ctx); err != nil {
-			return err
-		}
-		sleep.For(ctx, longer)
-	}
-	return context.Cause(ctx)
 }

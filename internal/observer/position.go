@@ -133,6 +133,9 @@ func (r *Recorder) Position(ctx context.Context) (p Position, err error) {
 	if err != nil {
 		return p, fmt.Errorf("load the position of the observer %s: %w", r.sourceName, err)
 	}
+	if r.journal != nil { // an instance that has started with a clock far behind leaves no interruption of that length
+		r.journal.Read(func(v *view.View) { p.At = v.DateOf(p.Takeover, p.At) })
+	}
 	return p, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
 )
 
 // RecordFilter selects records by group, component and kind of event. An empty
@@ -165,8 +166,16 @@ func (s *Service) ReadRecordsBySequence(ctx context.Context, sequences []uint64)
 }
 
 // ReadKeptRecords is like [Service.ReadRecordsBySequence], but leaves out those that are lost for good.
+// It is for answers about terms, so it also corrects the times from a wrong clock.
 func (s *Service) ReadKeptRecords(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
-	return s.readRecords(ctx, sequences, true)
+	found, err := s.readRecords(ctx, sequences, true)
+	s.opts.Projector.Read(func(v *view.View) {
+		for sequence, r := range found {
+			r.Time = v.DateOf(sequence, r.Time)
+			found[sequence] = r
+		}
+	})
+	return found, err
 }
 
 func (s *Service) readRecords(ctx context.Context, sequences []uint64, skipLost bool) (map[uint64]journal.Record, error) {

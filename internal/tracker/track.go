@@ -63,6 +63,7 @@ type Track struct {
 
 	isOnlyObserved bool
 	ledSince       int64
+	beforeStep     int64 // the start of the period that was open at a step of the clock
 	gap            *openGap
 	open           openTerm
 }

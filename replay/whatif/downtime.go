@@ -37,6 +37,11 @@ func (all downtimes) of(group, component string) *downtime {
 
 // follow takes a record of the journal.
 func (all downtimes) follow(s *tracker.Step) {
+	if s.ClockStep != nil {
+		for _, d := range all {
+			d.track.Redate(s.ClockStep)
+		}
+	}
 	if _, ok := s.Record.Event.Data.(*journal.Takeover); ok {
 		for _, d := range all {
 			d.ledFrom = [2]time.Time{} // no policy helps while journald is unavailable

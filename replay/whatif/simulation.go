@@ -108,7 +108,9 @@ func newSimulation(o Options, recorded *view.View) *simulation {
 func (s *simulation) advance(r *journal.Record, applied bool) ([]namedDecision, error) {
 	s.decisions = s.decisions[:0]
 	at := r.Time
-	if at.Before(s.now) {
+	if s.view.IsStepBack(s.now, at) {
+		s.now = at
+	} else if at.Before(s.now) {
 		at = s.now
 	}
 

@@ -144,6 +144,7 @@
  * @property {string} [completeFrom]
  * @property {boolean} [indexing]
  * @property {Unobserved[]} [unobserved]
+ * @property {{since: string, until: string}[]} [outages]
  * @property {string} [next]
  */
 

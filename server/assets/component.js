@@ -6,7 +6,7 @@ import { approvalsCard, readApprovals } from "./approvals.js";
 import { command } from "./command.js";
 import { card, fact, h, name, table, update } from "./dom.js";
 import { eventsTable, timeLink } from "./events.js";
-import { badge, findingItem, findingsOf, groupFindings, healthBadge, observedMark, observedTarget, obstacleText, stateOf } from "./findings.js";
+import { badge, findingItem, healthBadge, observedMark, observedTarget, obstacleText, stateOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, orderButton, pauseButton } from "./order-dialog.js";
@@ -73,17 +73,18 @@ export class ComponentView {
     const path = componentPath(group, component);
     // The first request restores a past view, and the others find it cached.
     const details = await get(path, { at }, signal);
-    const [list, why, history, approvals] = await Promise.all([
+    const [list, why, history, approvals, { findings }] = await Promise.all([
       get("/v1/groups", { group, component, at }, signal),
       get(path + "/why", { at }, signal),
       get(path + "/history", { at, limit: historyLength }, signal),
       readApprovals(group, signal),
+      get("/v1/findings", { group, component, at }, signal),
       all && this.readRights(),
     ]);
     this.candidates = details.candidates;
     this.timeline.candidates = new Set([
       ...(this.candidates ?? []).map((k) => k.name), .../** @type {History} */ (history).terms.map((t) => t.candidate)]);
-    const render = () => this.render(list.groups[0], details, why, history, approvals);
+    const render = () => this.render(list.groups[0], details, why, history, approvals, findings);
     render();
     await Promise.all([this.timeline.read(all), all && this.readEvents(history)]);
     if (all || at) render();
@@ -112,11 +113,11 @@ export class ComponentView {
    * @param {Why} why
    * @param {History} history
    * @param {import("./approvals.js").Approval[]} approvals
+   * @param {import("./findings.js").Finding[]} findings
    */
-  render(group, details, why, history, approvals) {
+  render(group, details, why, history, approvals, findings) {
     const { at, title } = this;
     const [row] = group.components;
-    const findings = [...findingsOf(row), ...groupFindings({ ...group, alerts: details.groupAlerts })];
     update(this.host.root,
       h("p", { class: "crumbs" }, h("a", { href: link({ at }) }, "All groups"), " › ", h("a", { href: link({ group: row.group, at }) }, row.group)),
       h("div", { class: "title" }, h("h1", {}, row.component),
@@ -197,7 +198,7 @@ function targetsTable(row, { targetSpecs, targets }) {
   if (!targetSpecs?.length) return h("p", { class: "faint" }, "Only in journald's API and its key-value bucket.");
   return table(["Target", "State", "Shows"], targetSpecs.map((spec) => {
     const known = row.targets?.find((t) => t.name === spec.name);
-    const object = [spec.namespace, spec.object, spec.path].filter(Boolean).join("/");
+    const object = [spec.namespace, spec.object, spec.path].filter(Boolean).join("/").replaceAll("{component}", row.component);
     return [spec.name, [name(spec.name), h("small", { class: "line" }, name(`${spec.kind} ${object}`))], badge(known?.state ?? "unknown"),
       [name(targets?.[spec.name]?.entry?.address ?? "nothing"), known?.error && h("small", { class: "line" }, name(known.error))]];
   }));

@@ -36,6 +36,7 @@ export class Theme {
     this.paper = color("--paper");
     this.bad = color("--bad");
     this.wait = color("--wait");
+    this.outage = color("--outage");
     this.past = color("--past");
     this.leaderless = hatch(this.bad, false);
     this.unobserved = hatch(this.faint, true);
@@ -81,7 +82,7 @@ function prepare(canvas, { width, theme }, height) {
 }
 
 /** @param {Lane} lane */
-export const heightOf = (lane) => laneHeight + lane.targets.length * targetHeight;
+export const heightOf = (lane) => laneHeight + (lane.targets.length + lane.standbys.length) * targetHeight;
 
 /**
  * @param {Frame} frame
@@ -134,6 +135,8 @@ export function drawLanes(canvas, rows, frame) {
  */
 function drawLane(ctx, lane, frame) {
   const { theme } = frame;
+  ctx.fillStyle = theme.outage;
+  eachVisible(frame, lane.outages, (left, width) => ctx.fillRect(left, 0, Math.max(width, 2), heightOf(lane)));
   eachVisible(frame, lane.bars, (left, width, bar) => drawBar(ctx, frame, left, width, bar));
   // In a crowded lane, a pixel for each handover would look like an outage.
   const negligible = lane.bars.length > frame.width / 8 ? (frame.range.to - frame.range.from) / frame.width / 2 : 0;
@@ -250,9 +253,10 @@ function stamp(ctx, theme, kind, x, y) {
 function drawMarks(ctx, frame, lane) {
   /** @type {Record<string, number>} */
   const last = {};
-  for (const { kind, at, name } of lane.marks) {
+  for (const { kind, at, name, standby } of lane.marks) {
     const x = xOf(frame, at);
-    const target = kind === "drift" ? lane.targets.findIndex((t) => t.name === name) : -1;
+    const target = standby ? lane.targets.length + lane.standbys.indexOf(standby)
+      : kind === "drift" ? lane.targets.findIndex((t) => t.name === name) : -1;
     if (x < -6 || x > frame.width + 6 || Math.abs(x - last[kind + target]) < 8) continue;
     last[kind + target] = x;
     const y = target >= 0 ? laneHeight + target * targetHeight + 6 : kind === "alert" ? barTop + barHeight : barTop;

@@ -5,9 +5,9 @@ import { age, exact } from "./time.js";
 import { sentence } from "./words.js";
 
 /** @typedef {import("./api.js").Row} Row */
-/** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Candidate} Candidate */
-/** @typedef {{bad: boolean, what: string, detail: string, since?: string}} Finding */
+/** @typedef {{severity: string, name: string, group?: string, component?: string, says: string, since?: string}} Finding */
+/** @typedef {{findings: Finding[], more?: number}} Findings the server has judged and ordered them */
 
 /**
  * Returns the observed target that shows a leader, if the journal has no term.
@@ -59,65 +59,10 @@ export const isLeaderless = (row) =>
   states[stateOf(row)]?.tone === "bad" || (stateOf(row) === "confirmed" && Boolean(row.unhealthy && row.leaderlessSince));
 
 /**
- * Returns the facts about a component that need a look, the worst first.
- * @param {Row} row
+ * Returns the name of a finding in words: "No leader" for NoLeader.
+ * @param {Finding} finding
  */
-export function findingsOf(row) {
-  /** @type {Finding[]} */
-  const all = [];
-  const state = stateOf(row);
-  if (isLeaderless(row)) {
-    const details = /** @type {Record<string, string>} */ ({
-      released: `${row.candidate} has stopped`, lapsed: `the lease of ${row.candidate} has expired`,
-      vacant: row.lastHolder ? `last held by ${row.lastHolder}` : "",
-    });
-    const alert = row.alerts?.find((a) => a.name === "NoLeader");
-    const bad = !["released", "finished", "abandoned"].includes(row.vacancy ?? "");
-    all.push({ bad, what: "No leader", detail: alert?.reason ?? details[state] ?? "", since: row.leaderlessSince ?? alert?.since });
-  }
-  if (row.unhealthy) all.push({ bad: true, what: "Unhealthy leader", detail: `${row.candidate} is unhealthy: ${row.unhealthy}` });
-  if (row.unfitStandbys) all.push({ bad: false, what: "Unhealthy standby", detail: row.unfitStandbys });
-  if (row.unobservedSince) {
-    const cause = row.unobservedReason ?? "the election can't be observed";
-    all.push({ bad: false, what: "Not observed", detail: `${cause}, so the leader is unknown`, since: row.unobservedSince });
-  }
-  for (const alert of row.alerts ?? []) {
-    if (alert.name === "NoLeader" && isLeaderless(row)) continue;
-    all.push({ bad: true, what: alert.name, detail: alert.reason, since: alert.since });
-  }
-  if (row.yield && !row.alerts?.some((a) => a.name === "YieldIgnored")) {
-    const to = row.yield.to ? ` for ${row.yield.to}` : "";
-    all.push({ bad: false, what: "Told to step down", detail: `${row.candidate} still leads, and was told to step down${to}: ${row.yield.reason}`, since: row.yield.since });
-  }
-  for (const target of row.targets ?? []) {
-    if (target.state === "in-sync" || target.state === "observed") continue;
-    const says = targetTexts[target.state] ?? target.state;
-    all.push({ bad: target.state !== "pending", what: `Target ${target.name}`, detail: says + (target.error ? ": " + target.error : "") });
-  }
-  return all;
-}
-
-/** @type {Record<string, string>} */
-const targetTexts = {
-  pending: "is not written yet",
-  failing: "can't be written",
-  drifted: "shows something else",
-  unknown: "may show something else",
-};
-
-/**
- * Returns the facts about a group itself that need a look.
- * @param {Group} group
- */
-export function groupFindings(group) {
-  /** @type {Finding[]} */
-  const all = (group.alerts ?? []).map((a) => ({ bad: true, what: a.name, detail: a.reason, since: a.since }));
-  if (group.paused) {
-    const until = group.pausedTill ? "until " + exact(Date.parse(group.pausedTill)) : "until somebody resumes it";
-    all.push({ bad: false, what: "Paused", detail: `no failover ${until}` });
-  }
-  return all;
-}
+export const titleOf = ({ name }) => name[0].toUpperCase() + name.slice(1).replace(/[A-Z]/g, (c) => " " + c.toLowerCase());
 
 /**
  * Returns the reasons for which a candidate can't be elected.
@@ -156,10 +101,10 @@ export const observedMark = () => h("small", { class: "observed", title: "journa
  * @param {HTMLElement} [subject] a link to its component or group
  */
 export const findingItem = (finding, subject) =>
-  h("li", { "data-key": `${subject?.textContent} ${finding.what}`, class: finding.bad ? "bad" : "wait" },
-    h("span", { class: "sign", "aria-hidden": true }, finding.bad ? "✕" : "!"),
-    h("div", {}, h("b", {}, finding.what), " ", subject, finding.since && h("small", {}, " for ", age(finding.since)),
-      finding.detail && h("p", {}, sentence(finding.detail))));
+  h("li", { class: finding.severity === "critical" ? "bad" : "wait" },
+    h("span", { class: "sign", role: "img", "aria-label": finding.severity }, finding.severity === "critical" ? "✕" : "!"),
+    h("div", {}, h("b", { title: finding.name }, titleOf(finding)), " ", subject, finding.since && h("small", {}, " for ", age(finding.since)),
+      h("p", {}, sentence(finding.says))));
 
 /** @param {import("./api.js").Obstacle} o */
 export function obstacleText(o) {

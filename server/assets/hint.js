@@ -9,7 +9,10 @@ import { holder, sentence } from "./words.js";
 const marks = {
   confirm: ["●", "confirmed"], health: ["✕", "failed check"], yield: ["▼", "told to step down"], drift: ["■", "drift"], alert: ["◆", "alert"],
 };
-const areas = { bar: "leader", half: "not confirmed", leaderless: "no leader", unobserved: "not observed", differs: "target out of sync" };
+const areas = {
+  bar: "leader", half: "not confirmed", leaderless: "no leader", unobserved: "not observed", differs: "target out of sync",
+  outage: "journald unavailable",
+};
 const maxMarks = 6;
 
 export const legend = () => h("ul", { class: "legend", "aria-label": "Legend" },
@@ -30,9 +33,11 @@ export const help = () => h("p", { class: "help" }, "Click to go to a moment · 
  */
 export function describeMoment(lane, at, reach) {
   const bar = itemAt(lane.bars, at);
+  const outage = lane.outages.find(({ start, end }) => start - reach <= at && at <= end + reach);
   const near = lane.marks.filter((m) => Math.abs(m.at - at) <= reach);
   return [
     h("p", {}, h("b", {}, holder(leaderAt(lane, at) || "no leader is known")), h("small", {}, " at ", exact(at))),
+    outage && h("p", {}, `journald was unavailable for up to ${duration(outage.end - outage.start)}, until ${exact(outage.end)}`),
     bar && h("p", {}, `Term of ${duration(Math.min(bar.end, Date.now()) - bar.start)} from ${exact(bar.start)}`,
       bar.ending && [", then it ", sentence(bar.ending)]),
     bar?.confirmedAt && h("p", {}, `● confirmed after ${duration(bar.confirmation - bar.start)}`),

@@ -6,7 +6,7 @@ import { formatTime } from "./time.js";
 /** @typedef {{start: number, end: number}} Interval end is Infinity while it lasts */
 /** @typedef {import("./api.js").LaneTerm & Interval & {confirmation: number, color: number}} Bar */
 /** @typedef {import("./api.js").Span & Interval & {color: number}} Span color is -1 for an unknown holder */
-/** @typedef {import("./api.js").Mark & {at: number}} Mark */
+/** @typedef {import("./api.js").Mark & {at: number, standby?: string}} Mark standby is set if its candidate did not lead then */
 /**
  * @typedef {object} Lane All lists have the oldest item first.
  * @property {string} key group and component
@@ -17,6 +17,8 @@ import { formatTime } from "./time.js";
  * @property {Mark[]} marks
  * @property {Interval[]} vacancies
  * @property {Interval[]} unobserved
+ * @property {Interval[]} outages of journald itself
+ * @property {string[]} standbys those with failed checks, each of which gets a row
  * @property {boolean} hasOlder
  */
 
@@ -55,11 +57,14 @@ export async function* readLanes(scope, { from, to }, candidates, signal) {
     /** @type {import("./api.js").Timeline} */
     const page = await get("/v1/timeline", { ...query, cursor, limit: cursor ? 1000 : 50 }, signal); // the first screen first
     const marks = Map.groupBy(page.marks.map((m) => ({ ...m, at: Date.parse(m.time) })), (m) => `${m.group}/${m.component ?? ""}`);
+    const outages = (page.outages ?? []).map(({ since, until }) => interval(since, until));
     yield { ...page, lanes: page.lanes.map((data) => {
       const lane = toLane(data, page.unobserved ?? []);
-      const shared = marks.get(data.group + "/")?.filter((m) =>
-        !m.candidate || candidates.has(m.candidate) || itemAt(lane.bars, m.at)?.candidate === m.candidate);
+      const shared = marks.get(data.group + "/")?.flatMap((m) =>
+        !m.candidate || itemAt(lane.bars, m.at)?.candidate === m.candidate ? m : candidates.has(m.candidate) ? { ...m, standby: m.candidate } : []);
       lane.marks = [...shared ?? [], ...marks.get(lane.key) ?? []];
+      lane.standbys = [...new Set(lane.marks.flatMap((m) => m.standby ?? []))].sort();
+      lane.outages = outages;
       return lane;
     }) };
     cursor = page.next ?? "";
@@ -90,7 +95,7 @@ function toLane(data, gaps) {
   const unobserved = data.observed ? gaps.filter(isOwn).map((gap) => interval(gap.since, gap.until)).sort((a, b) => a.start - b.start) : [];
   if (data.unobservedSince) unobserved.push(interval(data.unobservedSince));
   const hasOlder = Boolean(data.hasOlder || data.targets?.some((t) => t.hasOlder));
-  return { key: `${group}/${component}`, group, component, bars, targets, marks: [], vacancies, unobserved, hasOlder };
+  return { key: `${group}/${component}`, group, component, bars, targets, marks: [], outages: [], standbys: [], vacancies, unobserved, hasOlder };
 }
 
 /**

@@ -163,3 +163,30 @@ export class Changes {
     return taken;
   }
 }
+
+/** An answer about all components. A large journal is asked less often, and other parts of a view don't wait for it. */
+export class Paced {
+  #isDue = false;
+  #isReading = false;
+
+  /** @param {() => Promise<void>} read it handles its own failures */
+  constructor(read) {
+    this.read = read;
+  }
+
+  /** Reads again soon. */
+  refresh() {
+    this.#isDue = true;
+    if (!this.#isReading) void this.#run();
+  }
+
+  async #run() {
+    for (this.#isReading = true; this.#isDue;) {
+      const start = performance.now();
+      this.#isDue = false;
+      await this.read();
+      await sleep(Math.min(5 * (performance.now() - start), probeTimeout));
+    }
+    this.#isReading = false;
+  }
+}

@@ -1,31 +1,32 @@
 // @ts-check
 // The overview: what needs a look, then the groups.
 import { link, place } from "./address.js";
-import { readGroups, Refusal } from "./api.js";
+import { get, readGroups, reasonOf, Refusal } from "./api.js";
 import { approvalsCard, readApprovals } from "./approvals.js";
 import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
-import { h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
-import { badge, candidateRemarks, findingItem, findingsOf, groupFindings, healthBadge, isLeaderless, observedMark, observedTarget, stateOf } from "./findings.js";
+import { card, h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
+import { failoversCard, readFailovers } from "./failovers.js";
+import { badge, candidateRemarks, findingItem, healthBadge, isLeaderless, observedMark, observedTarget, stateOf, titleOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
-import { Changes, isRoutineRun, subjectOf } from "./live.js";
+import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
 import { candidateOrders, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
-import { concernFindings, readStatus } from "./status.js";
 import { age } from "./time.js";
 import { holder } from "./words.js";
 
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Row} Row */
 /** @typedef {{group: Group, rows: Row[], candidates: import("./api.js").Candidate[]}} Match */
+/** @typedef {import("./findings.js").Finding} Finding */
 
+const maxFindings = 1000;
 const manyRows = 10_000; // a page with more begins with closed groups
 const largeGroup = 200; // its changed components are read one by one
 const columns = ["Component", "State", "Leader", "Health", "For", "Address"];
 
 /** @type {Record<string, (row: Row) => boolean>} */
 const filters = {
-  look: (row) => findingsOf(row).length > 0,
   leaderless: isLeaderless,
   unknown: (row) => Boolean(row.unobservedSince),
 };
@@ -37,8 +38,17 @@ export class Overview {
   groups;
   /** @type {import("./approvals.js").Approval[]} */
   approvals = [];
-  /** @type {import("./status.js").Status["concerns"]} faults of journald itself */
-  concerns = [];
+  /** @type {import("./findings.js").Findings | string} or why they are not known */
+  found = "Reading…";
+  /** @type {import("./failovers.js").Failovers | string} likewise */
+  failovers = "";
+  /** @type {Map<string, Finding[]>} by group and component */
+  findingsAbout = new Map();
+  at = place().at;
+  summaries = [
+    this.paced((at) => get("/v1/findings", { group: this.only, at, limit: maxFindings }, this.host.signal), "found"),
+    this.paced(() => readFailovers(this.only, this.host.signal), "failovers"),
+  ];
   /** @type {Map<string, boolean>} sections that the user has opened or closed */
   opened = new Map();
   /** @type {Map<string, number>} number of items by list */
@@ -62,6 +72,20 @@ export class Overview {
     }, { signal: host.signal });
   }
 
+  /**
+   * @param {(at: string | undefined) => Promise<any>} read
+   * @param {"found" | "failovers"} field
+   */
+  paced(read, field) {
+    return new Paced(async () => {
+      const { at } = place();
+      const answer = await read(at).catch((err) => "Not known: " + reasonOf(err));
+      if (this.host.signal.aborted || at !== place().at || JSON.stringify(answer) === JSON.stringify(this[field])) return;
+      this[field] = answer;
+      if (this.at === at) this.render();
+    });
+  }
+
   /** @param {import("./api.js").JournalRecord} record */
   note(record) {
     const { group, component } = subjectOf(record);
@@ -77,13 +101,15 @@ export class Overview {
   async read(all) {
     const scopes = this.changes.take();
     const { signal } = this.host;
-    const [sequence, approvals, may, status] = await Promise.all([
+    const { at } = place();
+    if (at !== this.at) Object.assign(this, { found: "Reading…", failovers: "" });
+    for (const summary of this.summaries) summary.refresh();
+    const [sequence, approvals, may] = await Promise.all([
       all || !scopes ? this.readAll() : this.readChanged(scopes),
       readApprovals(this.only, signal),
       all ? !place().at && mayOrder({ group: this.only }, signal) : this.mayOrder,
-      all && readStatus(signal),
     ]);
-    if (status) this.concerns = status.concerns.filter((c) => c.name !== "targets"); // their components are listed
+    this.at = at;
     this.approvals = approvals;
     this.mayOrder = may;
     this.render();
@@ -127,16 +153,19 @@ export class Overview {
     if (!this.groups) return;
     const { q = "", state = "", at } = place();
     const groups = [...this.groups.values()];
-    const shown = select(groups, q, state);
+    const { findings, more: unlisted = 0 } = typeof this.found === "string" ? { findings: [] } : this.found;
+    this.findingsAbout = Map.groupBy(findings, keyOf);
+    const shown = select(groups, q, state, this.findingsAbout);
     const isOpen = shown.length === 1 || shown.reduce((sum, { rows }) => sum + rows.length, 0) <= manyRows;
     const [first, more] = this.limited("groups", shown, 500);
     update(this.host.root,
       this.only && h("p", { class: "crumbs" }, h("a", { href: link({ at, q, state }) }, "All groups")),
       h("div", { class: "title" }, h("h1", {}, name(this.title)), !this.isComplete && h("small", {}, "Reading more groups…"),
         this.only && this.mayOrder && takesOrders(groups[0]) && pauseButton(this.only, groups[0].paused)),
-      tiles(groups),
+      tiles(groups, typeof this.found === "string" ? undefined : findings.length + unlisted),
       approvalsCard(this.approvals),
-      this.findings(shown, q || state || !this.isComplete ? "Nothing needs a look here." : "Nothing needs a look."),
+      this.findings(q || (state && state !== "look") ? findingsIn(findings, shown) : findings, unlisted),
+      !q && !state && (typeof this.failovers === "string" ? this.failovers && card("Recent failovers", this.failovers) : failoversCard(this.failovers)),
       h("h2", {}, this.only ? "Components" : "Groups"),
       shown.length ? h("div", { class: "groups", "data-key": "groups" }, first.map((one) => this.group(one, isOpen))) : noGroups(groups),
       more,
@@ -159,28 +188,23 @@ export class Overview {
   }
 
   /**
-   * @param {Match[]} shown
-   * @param {string} nothing
+   * @param {Finding[]} all
+   * @param {number} unlisted
    */
-  findings(shown, nothing) {
-    const { at } = place();
-    const all = shown.flatMap(({ group, rows }) => [
-      ...groupFindings(group).map((finding) => ({ ...finding, group: group.name, component: "" })),
-      ...rows.flatMap((row) => findingsOf(row).map((finding) => ({ ...finding, group: group.name, component: row.component }))),
-    ]);
-    if (!at) all.push(...concernFindings(this.concerns).map((finding) => ({ ...finding, group: "", component: "" })));
-    const rank = (/** @type {typeof all[0]} */ f) => Number(f.bad) + Number(f.what === "No leader") + 2 * Number(!f.group);
-    const since = (/** @type {typeof all[0]} */ f) => (f.since ? Date.parse(f.since) : 0);
-    const [first, more] = this.limited("findings", all.sort((a, b) => rank(b) - rank(a) || since(b) - since(a)), 12);
+  findings(all, unlisted) {
+    const { at, q, state } = place();
+    const [first, more] = this.limited("findings", all, 12);
+    const nothing = typeof this.found === "string" ? h("p", { class: "faint" }, this.found)
+      : !unlisted && h("p", { class: "good" }, h("span", { "aria-hidden": true }, "✓ "), `Nothing needs a look${q || state ? " here" : ""}.`);
     return h("section", { "aria-label": "Needs a look", "data-key": "findings" },
-      h("h2", {}, "Needs a look", all.length > 0 && h("span", { class: "count" }, all.length)),
+      h("h2", {}, "Needs a look", all.length > 0 && h("span", { class: "count " + all[0].severity }, all.length + unlisted)),
       all.length
         ? h("ul", { class: "findings" }, first.map(({ group, component, ...finding }) =>
           findingItem(finding, group
             ? h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group))
             : h("a", { href: link({ view: "status" }) }, "journald"))))
-        : h("p", { class: "good" }, h("span", { "aria-hidden": true }, "✓ "), nothing),
-      more);
+        : nothing,
+      more || (unlisted > 0 && h("p", {}, `${unlisted} more are not listed here. `, h("code", {}, "journald check"), " has all.")));
   }
 
   /**
@@ -203,7 +227,7 @@ export class Overview {
           group.paused && h("span", { class: "wait" }, "paused"))),
       open && [
         rows.length > 0 && h("table", { class: "components" }, tableHead(columns),
-          this.blocks.bodies(`${group.name} ${at}`, first, (row) => componentRow(row, at))),
+          this.blocks.bodies(`${group.name} ${at}`, first.map((row) => withRemarks(row, this.findingsAbout)), (row) => componentRow(row, at))),
         more,
         candidates.length > 0 && this.candidates(group.name, candidates),
       ]);
@@ -234,15 +258,16 @@ export class Overview {
  * @param {Group[]} groups
  * @param {string} q
  * @param {string} state
+ * @param {Map<string, Finding[]>} findingsAbout
  * @returns {Match[]}
  */
-function select(groups, q, state) {
+function select(groups, q, state, findingsAbout) {
   const matches = matcher(q);
-  const hasState = Object.hasOwn(filters, state) ? filters[state] : () => true;
+  const hasState = Object.hasOwn(filters, state) ? filters[state] : (/** @type {Row} */ row) => state !== "look" || findingsAbout.has(keyOf(row));
   return groups.flatMap((group) => {
     const rows = group.components.filter((row) => hasState(row) && matches(`${group.name}/${row.component}`, leaderOf(row), addressOf(row)));
     const candidates = state ? [] : group.candidates.filter((k) => matches(`${group.name}/${k.name}`, k.address));
-    const isMatch = matches(group.name) && (!state || (state === "look" && groupFindings(group).length > 0));
+    const isMatch = matches(group.name) && (!state || (state === "look" && findingsAbout.has(group.name + "/")));
     return rows.length || candidates.length || isMatch ? [{ group, rows, candidates }] : [];
   });
 }
@@ -257,17 +282,44 @@ function replaceRow(rows, row) {
   else rows.splice(i, Number(rows[i].component === row.component), row);
 }
 
-/** @param {Group[]} groups */
-function tiles(groups) {
+/** @param {{group?: string, component?: string}} subject */
+const keyOf = ({ group = "", component = "" }) => `${group}/${component}`;
+
+/**
+ * Returns the findings about journald itself and about what the search has found.
+ * @param {Finding[]} findings
+ * @param {Match[]} shown
+ */
+function findingsIn(findings, shown) {
+  const keys = new Set(shown.flatMap(({ group, rows }) => [group.name + "/", ...rows.map(keyOf)]));
+  return findings.filter((f) => !f.group || keys.has(keyOf(f)));
+}
+
+/**
+ * @param {Row} row
+ * @param {Map<string, Finding[]>} findingsAbout
+ * @returns {Row & {remarks?: string}}
+ */
+function withRemarks(row, findingsAbout) {
+  const titles = findingsAbout.get(keyOf(row))?.filter((f) => f.name !== "NoLeader").map(titleOf) ?? [];
+  if (row.yield) titles.push("Told to step down");
+  return titles.length ? { ...row, remarks: [...new Set(titles)].join(" · ") } : row;
+}
+
+/**
+ * @param {Group[]} groups
+ * @param {number | undefined} findings
+ */
+function tiles(groups, findings) {
   const rows = groups.flatMap((group) => group.components);
   const here = place();
   return h("nav", { class: "tiles", "aria-label": "Components by state" }, [
     ["", `in ${plural(groups.length, "group")}`, ""], ["leaderless", "without leader", "bad"],
     ["look", "to look at", "wait"], ["unknown", "not observed", "wait"],
   ].map(([state, text, tone]) => {
-    const count = state ? rows.filter(filters[state]).length : rows.length;
+    const count = state === "look" ? findings : state ? rows.filter(filters[state]).length : rows.length;
     return h("a", { href: link({ ...here, state }), "aria-current": here.state === state && "true" },
-      h("b", { class: count > 0 && tone }, count.toLocaleString("en")), " ", !state && (count === 1 ? "component " : "components "), text);
+      h("b", { class: Boolean(count) && tone }, count?.toLocaleString("en") ?? "?"), " ", !state && (count === 1 ? "component " : "components "), text);
   }));
 }
 
@@ -278,16 +330,15 @@ const leaderOf = (row) => row.candidate || observedTarget(row)?.leader?.candidat
 const addressOf = (row) => row.leader?.address ?? observedTarget(row)?.leader?.address;
 
 /**
- * @param {Row} row
+ * @param {Row & {remarks?: string}} row
  * @param {string | undefined} at
  */
 function componentRow(row, at) {
   const { group, component } = row;
   const observed = observedTarget(row);
-  const findings = findingsOf(row).filter((f) => f.what !== "No leader" && f.what !== "Not observed");
   return tableRow(columns, component, [
     [h("a", { href: link({ group, component, at }) }, component), row.onlyObserved && observedMark(),
-      findings.length > 0 && h("small", { class: "remark" }, findings.map((f) => f.what).join(" · "))],
+      row.remarks && h("small", { class: "remark" }, row.remarks)],
     badge(stateOf(row)),
     [holder(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
     healthBadge(row),

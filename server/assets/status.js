@@ -29,14 +29,14 @@ const notKnown = "not known";
  * @param {AbortSignal} signal
  * @returns {Promise<Status>}
  */
-export const readStatus = (signal) => get("/v1/status", {}, signal);
+const readStatus = (signal) => get("/v1/status", {}, signal);
 
 /**
  * @param {Status["concerns"]} concerns
  * @returns {import("./findings.js").Finding[]}
  */
-export const concernFindings = (concerns) =>
-  concerns.map((c) => ({ bad: c.severity === "critical", what: c.name[0].toUpperCase() + c.name.slice(1), detail: c.detail }));
+const concernFindings = (concerns) => concerns.filter((c) => c.name !== "targets") // they have their own table
+  .map((c) => ({ ...c, says: c.detail })).sort((a, b) => a.severity.localeCompare(b.severity));
 
 export class StatusView {
   title = "Status";

@@ -26,6 +26,7 @@ export const moment = () => shownMoment || Date.now();
 export function duration(length) {
   if (length < second) return Math.max(0, Math.round(length)) + " ms";
   if (length < minute) return Math.floor(length / second) + " s";
+  if (length < 10 * minute) return parts(length, minute, "min", second, "s");
   if (length < hour) return Math.floor(length / minute) + " min";
   if (length < day) return parts(length, hour, "h", minute, "min");
   return parts(length, day, "d", hour, "h");

@@ -428,6 +428,7 @@ function laneItem(lane, leader) {
     h("div", { class: "label" },
       h("a", { href: componentLink(lane.group, lane.component), title: lane.key }, h("span", {}, lane.group), h("b", {}, "/", lane.component)),
       h("span", { class: leader === "no leader" && "bad", title: leader }, leader),
-      lane.targets.map((target) => h("small", { class: "target" }, "↳ ", name(target.name)))),
+      lane.targets.map((target) => h("small", { class: "target" }, "↳ ", name(target.name))),
+      lane.standbys.map((standby) => h("small", { class: "target" }, "standby ", name(shortID(standby))))),
     h("div", { class: "track", role: "img", "aria-label": `${lane.key}: ${summary}` }));
 }

@@ -66,6 +66,7 @@ func (x *Index) Prepend(older *Index) {
 		return
 	}
 
+	older.catchUpWithClock(x.clockSteps)
 	for k, l := range older.lanes {
 		if x.lanes[k] == nil {
 			x.lane(k.group, k.component).forgotten = l.forgotten

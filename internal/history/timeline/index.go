@@ -7,6 +7,7 @@
 package timeline
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -47,6 +48,7 @@ type Index struct {
 
 	journalBegan time.Time  // time of record 1, if the index has had it
 	view         *view.View // the one that Add follows
+	clockSteps   []view.ClockStep
 }
 
 // componentKey names a component, or a group if component is empty.
@@ -57,6 +59,7 @@ type lane struct {
 	// firstGrant is the beginning of the first term. If that lies before the
 	// index, it is the start of the index.
 	firstGrant journalPoint
+	beforeStep journalPoint // the grant of the term that was open at a step of the clock
 	terms      []term
 	targets    []*targetHistory
 	marks      []eventMark
@@ -129,7 +132,7 @@ const stateRemoved = "removed"
 // limit entries it drops the oldest ones.
 func New(v *view.View, limit int) *Index {
 	at := pointAt(v.Sequence(), v.Time())
-	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit, view: v}
+	x := &Index{start: at, end: at, lanes: map[componentKey]*lane{}, maxEntries: limit, view: v, clockSteps: slices.Clone(v.ClockSteps())}
 	for _, g := range v.Groups() {
 		x.lane(g.Name, "").track.Resume(v, g, nil)
 		for _, c := range g.Components {
@@ -167,6 +170,11 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	if r.Sequence == 1 {
 		x.journalBegan = x.end.time()
 	}
+	if result.ClockStep != nil {
+		x.clockSteps = slices.Clone(x.view.ClockSteps())
+		x.redate(result.ClockStep)
+	}
+	x.addOutage(r)
 	g := result.Group
 	if g == nil {
 		return

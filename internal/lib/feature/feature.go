@@ -44,6 +44,7 @@ const (
 
 	TermOrder     Feature = 6 // rules TermOrder, Correction, Overtaken, EarlyConfirm, ReleasedFold and Relay
 	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
+	DroppedOrders Feature = 6 // rule OrderDropped
 	ClockSteps    Feature = 6 // rule ClockStep
 	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
 

@@ -22,12 +22,13 @@ func (s *Sampler) reportReceivers(r *Report) {
 	if len(s.receivers) == 0 {
 		return
 	}
-	counts := map[string]int{}
+	counts, skipped := map[string]int{}, 0
 	for _, receiver := range s.receivers {
 		if r.Active != api.True { // only an active instance tries them
 			receiver = api.Receiver{Name: receiver.Name, Kind: receiver.Kind, State: api.Unknown}
 		}
 		counts[receiver.State]++
+		skipped += receiver.Skipped
 		r.Receivers = append(r.Receivers, receiver)
 	}
 
@@ -40,6 +41,10 @@ func (s *Sampler) reportReceivers(r *Report) {
 	case s.notifying.hasFailedFor(s.opts.Grace):
 		c.Severity = api.Warning
 		c.Detail += "; see the log of the active instance, and whether its configuration has them all"
+	}
+	if skipped > 0 {
+		c.Severity = api.Warning
+		c.Detail += fmt.Sprintf("; notifications skipped, since a receiver has rejected them: %d", skipped)
 	}
 	r.Checks = append(r.Checks, c)
 }

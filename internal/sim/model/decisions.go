@@ -155,6 +155,7 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 	isRecent := func(t *term) bool { return !m.hasTimedOut(t.endedAt, m.policy.Health.Window) }
 	want := map[string]bool{
 		"NoLeader":         m.needsNoLeaderAlert(c),
+		"OrderDropped":     m.needsOrderDroppedAlert(c),
 		"LeaderFlapping":   m.countInHealthWindow(c.termStarts) > m.policy.Flapping,
 		"OverlappingTerms": slices.ContainsFunc(c.overlappingTerms, isRecent),
 

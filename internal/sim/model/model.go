@@ -79,6 +79,7 @@ type component struct {
 	transfer         *transfer   // an order that has not been carried out yet
 	schedule         *schedule
 	drainedTerm      *term
+	dropped          drop
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	usedAt           time.Time
 	leaderlessSince  time.Time
@@ -197,9 +198,7 @@ func (m *Model) Apply(r *journal.Record) string {
 
 	// Drop the transfers that this record has made impossible.
 	for _, c := range m.components {
-		if c.transfer != nil && !m.isTransferPossible(c, c.transfer) {
-			c.transfer = nil
-		}
+		m.dropTransfer(c)
 	}
 	m.Tick(r.Time)
 	return verdict
@@ -245,7 +244,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Schedule:
 		return m.applySchedule(c, d)
 	case *journal.Reject:
-		c.schedule = nil
+		m.endSchedule(c, d)
 	case *journal.Exclude:
 		k := m.candidate(d.Candidate)
 		k.excluded = true

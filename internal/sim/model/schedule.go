@@ -18,6 +18,7 @@ func (m *Model) applySchedule(c *component, d *journal.Schedule) string {
 		return "invalid"
 	}
 	c.schedule = &schedule{transfer: transfer{to: d.To, force: d.Force}, at: d.At, from: c.term.Candidate}
+	c.dropped = drop{}
 	return "applied"
 }
 
@@ -26,10 +27,21 @@ func (m *Model) scheduleDecisions(c *component) []string {
 	switch {
 	case s == nil || m.now.Before(s.at):
 		return nil
-	case m.now.Sub(s.at) >= 5*time.Minute, t != nil && (t.Candidate == s.to || (s.to == "" && t.Candidate != s.from)):
+	case m.now.Sub(s.at) >= 5*time.Minute, s.isFulfilledBy(t):
 		return []string{"reject"}
 	case m.isTransferPossible(c, &s.transfer) && (s.force || len(m.aliveCandidates(m.successors(c, &s.transfer))) > 0):
 		return []string{"transfer"}
 	}
 	return nil
+}
+
+func (s *schedule) isFulfilledBy(t *term) bool {
+	return t != nil && (t.Candidate == s.to || (s.to == "" && t.Candidate != s.from))
+}
+
+func (m *Model) endSchedule(c *component, d *journal.Reject) {
+	if d.Decision != nil && !c.schedule.isFulfilledBy(c.term) {
+		c.dropped = drop{m.now, m.sequence}
+	}
+	c.schedule = nil
 }

@@ -278,7 +278,7 @@ func (m *Model) applyTransfer(c *component, d *journal.Transfer) string {
 	if !m.isTransferPossible(c, order) || (c.term.yield != nil && !ignored) {
 		return "invalid"
 	}
-	c.transfer = order
+	c.transfer, c.dropped = order, drop{}
 	return "applied"
 }
 

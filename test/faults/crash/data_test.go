@@ -173,7 +173,7 @@ func TestDamagedData(t *testing.T) {
 	}{
 		{"a record is flipped", func(t *testing.T, data string) {
 			flipByte(t, data, func(text []byte) int { return bytes.Index(text, []byte(`"s3"`)) })
-		}, []string{"hole", "missing", "restore a backup"}},
+		}, []string{"hole", "missing", "Restore a backup"}},
 		{"the size can't be read", func(t *testing.T, data string) {
 			require.NoError(t,
 				os.WriteFile(filepath.Join(data, "max-store"), []byte("much\n"), 0o600))

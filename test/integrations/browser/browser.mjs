@@ -33,7 +33,21 @@ export async function step(page, title, run) {
   }
 }
 
-/** Fails if the page has an accessibility problem, or is wider than the window. */
+/** Returns the words of ordinary length that run over two lines. It runs in the page. */
+function brokenWords() {
+  const [texts, range, broken] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), []];
+  for (let text; (text = texts.nextNode());) {
+    if (text.parentElement.closest("pre, code, .spoken, .skip, thead") || /\S{40}/.test(text.data)) continue;
+    for (const { 0: word, index } of text.data.matchAll(/[A-Za-z]+/g)) {
+      range.setStart(text, index);
+      range.setEnd(text, index + word.length);
+      if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(word);
+    }
+  }
+  return broken;
+}
+
+/** Fails if the page has an accessibility problem, breaks a word, or is wider than the window. */
 export async function check(page, what, layout = [1280, "light"]) {
   const layouts = screenshots ? [390, 1280, 2560].flatMap((width) => [[width, "light"], [width, "dark"]]) : [layout];
   await page.locator("main:not([aria-busy])").waitFor();
@@ -48,6 +62,7 @@ export async function check(page, what, layout = [1280, "light"]) {
     const tooWide = await page.evaluate(() => [...document.querySelectorAll("html, dialog, .card")]
       .filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.ariaLabel ?? e.nodeName));
     assert.deepEqual(tooWide, [], `${what}, ${width} px`);
+    assert.deepEqual(await page.evaluate(brokenWords), [], `${what}, ${width} px`);
   }
   await page.setViewportSize(viewport);
   await page.emulateMedia({ colorScheme: "light" });

@@ -38,6 +38,8 @@ func newHistory(tb testing.TB, start time.Time) *history {
 
 func (h *history) next() uint64 { return h.view.Sequence() + 1 }
 
+func (h *history) takeover() uint64 { epoch, _ := h.view.Projector(); return epoch }
+
 func (h *history) add(source, group, component string, data journal.Data) {
 	h.store(journal.Event{ID: fmt.Sprint("e", h.next()), Source: source, Group: group, Component: component, Time: h.now, Data: data})
 	h.wait(20 * time.Millisecond)
@@ -60,7 +62,7 @@ func (h *history) wait(d time.Duration) {
 		if len(due) == 0 {
 			return
 		}
-		for _, e := range due[0].Events(projector, 1, h.now) {
+		for _, e := range due[0].Events(projector, h.takeover(), h.now) {
 			h.store(e)
 		}
 	}
@@ -117,7 +119,7 @@ func (h *history) push(group, component string) {
 	for name, t := range c.Targets {
 		h.add(projector, group, component, &journal.Push{
 			Target: name, Intent: c.Intent.Sequence, Attempt: t.Attempts + 1, Outcome: journal.OK, Revision: h.next(),
-			Decision: journal.Decision{Projector: 1, Basis: g.Version},
+			Decision: journal.Decision{Projector: h.takeover(), Basis: g.Version},
 		})
 	}
 }
@@ -167,6 +169,8 @@ func dayWithIncidents(tb testing.TB, start time.Time) *history {
 	h.lead("batch", "node-2", "scheduler")
 	hour(12)
 	h.lead("payments", "pay-3", "shard-1", "shard-3")
+	hour(12.6)
+	h.add(projector, "_", "", &journal.Takeover{Instance: "journald-1", Rules: view.Rules, LastActive: h.now.Add(-30 * time.Minute)})
 	hour(14)
 	h.add(projector, "flink-prod", "restserver", &journal.Watch{Target: "zookeeper", Revision: h.next()})
 	h.wait(2 * time.Minute)

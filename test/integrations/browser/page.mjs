@@ -64,7 +64,9 @@ await step(page, "problems come first", async () => {
   await has("confirmed", sick.locator('[data-label="State"]'));
   await has("unhealthy", sick.locator('[data-label="Health"]'));
   assert.doesNotMatch(await page.locator("main").innerText(), /\dT\d\d:/, "alerts have the page's form of time");
-  await check(page, "overview");
+  await has("nobody", region("Recent failovers").getByRole("row", { name: "payments/ledger" }));
+  await link(await region("Needs a look").locator(".count").textContent() + " to look at").waitFor();
+  await check(page, "overview", [390, "light"]);
   await link("1 without leader").click();
   await link("shard-1").waitFor({ state: "detached" });
   assert.equal(parameter("state"), "leaderless");
@@ -123,6 +125,7 @@ await step(page, "the timeline has targets and marks", async () => {
     ["flink-prod/restserver", 14, "drift zookeeper", 38, amber],
     ["flink-prod/restserver", 15, "zookeeper shows nothing (drifted)", 32, red],
     ["batch/scheduler", 10.05, "failed check disk of node-1: no space", 3, red],
+    ["batch/scheduler", 12.2, "journald was unavailable for up to 30 min", 1, [243, 207, 122]],
     ["batch/scheduler", 10.15, "told to step down", 3, ink],
   ]) {
     await hasColor(key, await pointAt(key, hour(at)), y, color);
@@ -307,8 +310,11 @@ await step(page, "the status shows journald itself", async () => {
   status.concerns.push({ name: "members", severity: "warning", detail: "1 of 2 reachable" });
   await page.route("**/v1/status", (route) => route.fulfill({ json: status }));
   await has("away", region("Members"));
-  await link("Overview").click();
   await has("1 of 2 reachable", region("Needs a look"));
+  await page.route("**/v1/findings?*", (route) => route.fulfill({ status: 502 }));
+  await link("Overview").click();
+  await has("Not known", region("Needs a look"));
+  await page.unroute("**/v1/findings?*");
 });
 
 await step(page, "the report has the worst first, and leads to the outage", async () => {
@@ -365,7 +371,8 @@ await step(page, "a component has the failed runs of its own candidates only", a
   await page.goto("/?" + new URLSearchParams({ group: "own", component: "mine", from, to }));
   await page.locator("main:not([aria-busy])").waitFor();
   await has("disk-mine", region("Who could take over"));
-  await pointAt("own/mine", at);
+  await has("standby mine-1", lane("own/mine"));
+  await hasColor("own/mine", await pointAt("own/mine", at), 38, red);
   await has("disk-mine", hint);
   assert.doesNotMatch(await hint.textContent(), /disk-other/);
   await fail(2);

@@ -41,7 +41,7 @@ receivers: [{name: pager, webhook_configs: [{url: %q}]}]`, pager.URL))
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `
 defaults: {policy: {leaderlessAfter: 1s}}
-notifications: {receivers: [{name: pager, kind: alertmanager, url: %q, events: [leader, alert]}]}`, alertmanager.URL()), 0o600))
+notifications: {receivers: [{name: pager, kind: alertmanager, url: %q, events: [leader, alert], labels: {journal: ""}}]}`, alertmanager.URL()), 0o600))
 	server := bin.Start(t, "--data", t.TempDir(), "--config", file)
 	run := func(args ...string) {
 		t.Helper()

@@ -86,6 +86,14 @@ groups:
             no leader, and Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder,
             set onErase: reelect, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component
             }}` shows the holder of the lock, and since when there is no leader.
+      - alert: OrderDropped
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="OrderDropped"}) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: "An order for {{ $labels.group }}/{{ $labels.component }} was not carried out"
+          description: >-
+            A transfer had no successor, or an order was not approved in time. `journald check` has the reason. Give the order again
+            if it is still needed.
       - alert: YieldIgnored
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldIgnored"}) > 0'
         labels: {severity: warning}

@@ -1,0 +1,38 @@
+package findings_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
+	"github.com/leadership-journal/journald/view"
+)
+
+func TestSeverityAndOrder(t *testing.T) {
+	failing := []api.TargetState{{Name: "zk", State: view.Failing}}
+	var list findings.List
+	list.AddGroup(&api.GroupRow{
+		Name: "g",
+		Components: []api.ComponentRow{
+			{Component: "a", Targets: failing},
+			{Component: "b", Targets: failing, Alerts: []view.Alert{{Name: "TargetFailing"}}},
+			{Component: "c", Schedule: &view.Schedule{}, ScheduleOverdue: true},
+			{Component: "d", Schedule: &view.Schedule{}, Phase: "confirmed"},
+			{Component: "e", Alerts: []view.Alert{{Name: "NoLeader"}}, LeaseExpired: true},
+		},
+		Candidates: []api.CandidateRow{{Name: "dead", Joined: true, Lapsed: true, Components: []string{"d"}}},
+	})
+	list.AddOwn(api.Concern{Name: "log"}, api.Concern{Name: "targets", Severity: api.Warning}, api.Concern{Name: "clock", Severity: api.Warning})
+	list.Sort()
+
+	var got []string
+	for _, f := range list.Findings {
+		got = append(got, f.Severity+" "+f.Name+" "+f.About())
+	}
+	require.Equal(t, []string{
+		"critical NoLeader g/e", "critical TargetFailing g/b",
+		"warning clock ", "warning TargetOutOfSync g/a", "warning TransferOverdue g/c", "warning StandbyUnfit g/d",
+	}, got)
+}

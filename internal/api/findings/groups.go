@@ -1,0 +1,161 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// judge adds the findings of one group.
+type judge struct {
+	*List
+	group *api.GroupRow
+}
+
+// AddGroup adds the findings of a group, whose row must have all candidates of its components.
+func (l *List) AddGroup(g *api.GroupRow) {
+	j := judge{l, g}
+	j.addAlerts("", g.Alerts, time.Time{})
+	j.addUnobserved()
+	if g.Paused && g.PausedTill.IsZero() {
+		j.warn("Paused", "", "there is no failover until it is resumed")
+	} else if g.Paused {
+		j.warn("Paused", "", "there is no failover until "+timeText(g.PausedTill))
+	}
+	for i := range g.Components {
+		c := &g.Components[i]
+		j.addAlerts(c.Component, c.Alerts, c.LeaderlessSince)
+		j.addLeader(c)
+		j.addOrders(c)
+		j.addTargets(c)
+	}
+	j.addStandbys()
+}
+
+func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// warn returns the new finding, which is valid until the next one is added.
+func (j judge) warn(name, component, says string) *Finding {
+	j.Findings = append(j.Findings, Finding{Severity: api.Warning, Name: name, Group: j.group.Name, Component: component, Says: says})
+	return &j.Findings[len(j.Findings)-1]
+}
+
+func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince time.Time) {
+	for _, a := range alerts {
+		f := j.warn(a.Name, component, a.Reason)
+		f.Severity, f.Since = api.AlertSeverity(a.Name), a.Since
+		if a.Name == "NoLeader" && !leaderlessSince.IsZero() && leaderlessSince.Before(a.Since) {
+			f.Since = leaderlessSince
+		}
+	}
+}
+
+// addUnobserved warns if journald has lost sight of elections, and so does not know their leaders.
+func (j judge) addUnobserved() {
+	var count int
+	var last *api.ComponentRow
+	for i := range j.group.Components {
+		if c := &j.group.Components[i]; !c.UnobservedSince.IsZero() {
+			count, last = count+1, c
+		}
+	}
+	if last == nil {
+		return
+	}
+	components := "1 component"
+	if count > 1 {
+		components = fmt.Sprint(count, " components")
+	}
+	says := fmt.Sprintf("the leaders of %s are not known since %s: %s", components, timeText(last.UnobservedSince), last.UnobservedReason)
+	j.warn("NotObserved", "", strings.TrimSuffix(says, ": ")).Since = last.UnobservedSince
+}
+
+// addLeader warns of a component without a working leader, if no alert does.
+func (j judge) addLeader(c *api.ComponentRow) {
+	warn := func(name, says string) { j.warn(name, c.Component, says).Since = c.LeaderlessSince }
+	isCovered := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
+		return api.AlertSeverity(a.Name) == api.Critical || a.Name == "LockAbandoned" || a.Name == "GrantedUnconfirmed"
+	})
+	switch {
+	case isCovered || c.State() == "unknown":
+	case c.LeaseExpired:
+		warn("LeaseExpired", c.Candidate+" has stopped renewing, and nobody has taken over")
+	case c.Unhealthy != "" && !c.ForcedTransfer:
+		warn("LeaderUnhealthy", c.Candidate+" is unhealthy: "+c.Unhealthy)
+	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
+		warn("LeaseExpired", c.LastHolder+" has lost its lock, and nobody has taken over")
+	case c.Overdue && c.Vacancy == journal.EndReleased:
+		warn("NoSuccessor", "nobody has led since an orderly stop at "+timeText(c.LeaderlessSince)+
+			"; if nobody should lead, `journald forget` ends the election")
+	case c.Overdue && c.Vacancy != journal.EndFinished:
+		warn("NoSuccessor", "nobody has led since "+timeText(c.LeaderlessSince))
+	}
+}
+
+// addOrders warns of a transfer that is late, or has forced an unhealthy candidate to lead.
+func (j judge) addOrders(c *api.ComponentRow) {
+	if s := c.Schedule; s != nil && c.ScheduleOverdue {
+		j.warn("TransferOverdue", c.Component, fmt.Sprintf("the transfer that %s scheduled for %s (%s) has not begun",
+			s.Actor, timeText(s.At), s.Reason)).Since = s.At
+	}
+	isFailingHolder := func(k api.CandidateRow) bool { return k.Name == c.Candidate && k.Health == "fail" }
+	if c.ForcedTransfer && slices.ContainsFunc(j.group.Candidates, isFailingHolder) {
+		j.warn("ForcedTransfer", c.Component, c.Candidate+" fails its health checks, and leads by a forced transfer")
+	}
+}
+
+// addTargets warns of a target that may not show the leader, until its alert is due.
+func (j judge) addTargets(c *api.ComponentRow) {
+	if slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "TargetFailing" || a.Name == "PublishedDrift" }) {
+		return
+	}
+	for _, t := range c.Targets {
+		says := map[string]string{"failing": "can't be written", "drifted": "shows something else", "unknown": "may show something else"}[t.State]
+		if says != "" {
+			j.warn("TargetOutOfSync", c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "))
+		}
+	}
+}
+
+// addStandbys warns of standbys that could not take over. One that is dead may have
+// been replaced, so it counts only if no other is left.
+func (j judge) addStandbys() {
+	hasStandby, isExcluded, dead := map[string]bool{}, map[string]bool{}, map[string]string{}
+	for _, k := range j.group.Candidates {
+		isExcluded[k.Name] = k.Excluded
+		standsBy := standbyComponents(&k)
+		isDead := k.Lapsed || !k.SilentSince.IsZero()
+		if k.Health == "fail" && !isDead && len(standsBy) > 0 {
+			j.warn("StandbyUnfit", "", fmt.Sprintf("%s can't take over: %s: %s", k.Name, k.FailingCheck, k.FailureReason))
+		}
+		for _, component := range standsBy {
+			if hasStandby[component] = hasStandby[component] || !isDead; isDead {
+				dead[component] = k.Name
+			}
+		}
+	}
+	for i := range j.group.Components {
+		switch c := &j.group.Components[i]; {
+		case c.UnfitStandbys != "" && c.State() != "unknown":
+			j.warn("StandbyUnfit", c.Component, c.UnfitStandbys)
+		case hasStandby[c.Component]:
+		case dead[c.Component] != "" && c.State() == "confirmed":
+			j.warn("StandbyUnfit", c.Component, "no standby is left, since "+dead[c.Component]+" has stopped reporting")
+		case isExcluded[c.Candidate]:
+			j.warn("StandbyUnfit", c.Component, c.Candidate+" leads although it is excluded, and no standby could follow it")
+		}
+	}
+}
+
+func standbyComponents(k *api.CandidateRow) []string {
+	if !k.Joined || k.Excluded {
+		return nil
+	}
+	led := slices.Sorted(slices.Values(k.LedComponents))
+	return slices.DeleteFunc(slices.Clone(k.Components), func(c string) bool { _, leads := slices.BinarySearch(led, c); return leads })
+}

@@ -1,0 +1,61 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/journal/words"
+)
+
+// Kinds of notifications.
+const (
+	kindLeader   = "leader"
+	kindAlert    = "alert"
+	kindResolved = "resolved"
+	kindTest     = "test"
+)
+
+// Names of the notifications that are no alerts, for receivers that need a name.
+const (
+	leaderChanged = "LeaderChanged"
+	testName      = "NotificationTest"
+)
+
+// notification is one piece of news. Its JSON is part of a webhook's message.
+type notification struct {
+	Kind      string    `json:"kind"`
+	Sequence  uint64    `json:"sequence"` // of its record, which has no other notification
+	Time      time.Time `json:"time"`
+	Group     string    `json:"group,omitzero"`
+	Component string    `json:"component,omitzero"`
+
+	Leader   string `json:"leader,omitzero"`
+	Previous string `json:"previous,omitzero"`
+	Epoch    uint64 `json:"epoch,omitzero"`
+	Address  string `json:"address,omitzero"`
+
+	Cause    *words.Cause `json:"cause,omitzero"` // why the previous leader has stopped
+	Downtime float64      `json:"downtimeSeconds,omitzero"`
+	Delays   []string     `json:"delays,omitempty"` // what has made the downtime long
+
+	Alert    string `json:"alert,omitzero"`
+	Severity string `json:"severity,omitzero"`
+	Reason   string `json:"reason,omitzero"`
+
+	Text string `json:"text"`
+	Link string `json:"link"`
+
+	why string // the part of Text that `journald why` says
+
+	// amends is the sequence of a notification that this one replaces, unless that was sent.
+	amends uint64
+}
+
+func (n *notification) subject() string { return strings.Trim(n.Group+"/"+n.Component, "/") }
+
+// messageID identifies a message. The time tells those of different journals apart.
+func messageID(message []notification) string {
+	first, last := &message[0], &message[len(message)-1]
+	return fmt.Sprintf("%d-%d-%d", first.Sequence, last.Sequence, last.Time.UnixNano())
+}

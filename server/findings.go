@@ -1,0 +1,92 @@
+package server
+
+import (
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
+	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/view"
+)
+
+// scheduleGrace is the time after which a scheduled transfer that has not begun is overdue.
+const scheduleGrace = 10 * time.Second
+
+// getFindings serves GET /v1/findings: what needs a look, the worst first.
+func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "at")
+	if err != nil {
+		return err
+	}
+	scope, err := parseGroupsScope(query)
+	if err != nil {
+		return err
+	}
+	scope.part = service.PartOf(r.Context())
+	reader, err := s.requestedView(r.Context(), query)
+	if err != nil {
+		return err
+	}
+	list, err := s.findings(reader, scope)
+	if err != nil {
+		return err
+	}
+	writeJSON(w, http.StatusOK, list)
+	return nil
+}
+
+// findings returns the first scope.limit findings. The past and a single component have none about journald itself.
+func (s *Server) findings(reader *history.Moment, scope groupsScope) (*findings.List, error) {
+	list := &findings.List{}
+	if reader.AsOf.IsZero() && scope.component == "" {
+		for _, c := range append(s.readinessChecks(new(s.opts.Status.Report())), s.checkRecords()) {
+			list.AddOwn(api.Concern{Name: c.name, Severity: c.severity(), Detail: c.detail})
+		}
+	}
+	err := s.eachWholeGroup(reader, scope, func(row *api.GroupRow) {
+		if scope.component != "" {
+			reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
+				if c := v.Component(scope.group, scope.component); c != nil {
+					state := componentState(v.Group(scope.group), c, now, live)
+					row.Candidates, row.Alerts = state.Candidates, append(row.Alerts, state.GroupAlerts...)
+				}
+			})
+		}
+		list.AddGroup(row)
+	})
+	list.Sort()
+	list.More = max(len(list.Findings)-scope.limit, 0)
+	list.Findings = list.Findings[:len(list.Findings)-list.More]
+	return list, err
+}
+
+// eachWholeGroup joins the pages of each group. It releases the view between them, so that elections go on.
+func (s *Server) eachWholeGroup(reader *history.Moment, scope groupsScope, use func(*api.GroupRow)) (err error) {
+	var whole *api.GroupRow
+	scope.cursor, scope.limit = groupsPosition{}, maxPageRows
+	for hasMore := true; hasMore && err == nil; {
+		page, notFound := s.listGroups(reader, scope)
+		if notFound != nil {
+			return notFound
+		}
+		for _, g := range page.Groups {
+			if whole != nil && whole.Name == g.Name {
+				whole.Candidates, whole.Components = append(whole.Candidates, g.Candidates...), append(whole.Components, g.Components...)
+				continue
+			}
+			if whole != nil {
+				use(whole)
+			}
+			whole = &g
+		}
+		hasMore = page.Next != ""
+		scope.cursor, err = parseGroupsPosition(url.Values{"cursor": {page.Next}})
+	}
+	if whole != nil {
+		use(whole)
+	}
+	return err
+}
