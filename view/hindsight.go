@@ -76,6 +76,9 @@ func (c *Component) copyTerms() (terms []Session) {
 	for s := range c.AllTerms {
 		term := *s
 		term.Attempts, term.Ended, next = nil, cmp.Or(s.Ended, next), s.Epoch
+		if term.Ended == 0 && c.Term != nil && !c.Term.Confirmed { // until its work begins a session has no times
+			term.Since = timestampOf(c.Term.Since)
+		}
 		terms = append(terms, term)
 	}
 	return terms
