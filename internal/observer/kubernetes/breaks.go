@@ -25,7 +25,11 @@ func (l *lock) breakBefore(next *lockrecord.Record, written time.Time, how deliv
 	if stated <= half+l.pace || written.Sub(l.renewedAt)+l.interval <= half {
 		return view.Period{}
 	}
-	return view.Period{Since: written.Add(half - min(stated, l.record.Duration+half)), Until: written}
+	p := view.Period{Since: written.Add(half - min(stated, l.record.Duration+half)), Until: written}
+	if how == liveEvent {
+		p.Until = time.Now() // the holder goes on only when the stalled server has answered
+	}
+	return p
 }
 
 // noteBreak records such a time as not known. The caller must hold t.mu.
