@@ -246,7 +246,7 @@ func (e *election) outages() (outages []span) {
 func (e *election) crashLoops() (loops []span) {
 	settle, outages := min(10*time.Second, leaderlessAfter), e.outages()
 	for i, first := range outages {
-		for j := i + 1; j < len(outages); j++ {
+		for j := i + 1; j < len(outages) && !e.isOrderly(first); j++ {
 			unseen := lockLife/3 + tolerance
 			if e.couldNotKnow(moment(outages[j].from)) {
 				unseen += lastSeenWithin
@@ -554,7 +554,10 @@ func (w *world) hasCause(n concern, at span) bool {
 		if n.Name != "NoLeader" {
 			return (n.About == "" || e.isAbout(n.About)) && e.couldNotKnow(at)
 		}
-		return e.isAbout(n.About) && slices.ContainsFunc(append(e.outages(), e.crashLoops()...), func(outage span) bool {
+		if !e.isAbout(n.About) {
+			return false
+		}
+		return slices.ContainsFunc(append(slices.DeleteFunc(e.outages(), e.isOrderly), e.crashLoops()...), func(outage span) bool {
 			// The time counts from the last renewal. That is up to a third of the lock's
 			// life before the last work, and all of it if the holder could not renew.
 			early, late := lockLife/3+tolerance+w.stalled(outage), alertWithin+w.stalled(outage)
@@ -564,7 +567,7 @@ func (w *world) hasCause(n concern, at span) bool {
 			if e.couldNotKnow(moment(outage.to)) {
 				late += findsWithin
 			}
-			return !e.isOrderly(outage) && outage.length() >= leaderlessAfter-early && outage.widened(early-leaderlessAfter, late).meets(at)
+			return outage.length() >= leaderlessAfter-early && outage.widened(early-leaderlessAfter, late).meets(at)
 		})
 	})
 }

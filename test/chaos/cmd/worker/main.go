@@ -112,7 +112,7 @@ func (w *worker) elect(ctx context.Context, identity string, lead func(context.C
 	if err != nil {
 		return err
 	}
-	config.Timeout = 2 * time.Second // client-go works on while it tries to release a lost Lease
+	config.Timeout = min(w.lease/4, 2*time.Second) // client-go works on while it tries to release a lost Lease, which must not expire
 	leases, err := coordination.NewForConfig(config)
 	if err != nil {
 		return err
