@@ -22,7 +22,7 @@ func TestFileHasTheServersAnswers(t *testing.T) {
 
 	for _, question := range []string{
 		"report --since 2020-01-01T00:00:00Z --until " + end, "history web --from 30d", "why web --at " + end,
-		"get leader", "get leaders --at seq:3", "get terms", "get events shop/web --kind revoke",
+		"why shop/web", "get leader", "get leaders --at seq:3", "get terms", "get events shop/web --kind revoke",
 	} {
 		args := append(strings.Fields(question), "-o", "json")
 		offline := call(t.Context(), "", nil, append(args, "--file", file, "--server", "no server")...)
