@@ -32,7 +32,7 @@ const groups = 100
 // BenchmarkReceivers fails over all components again and again. The first receiver is told
 // of everything, and each other one of one group.
 func BenchmarkReceivers(b *testing.B) {
-	for _, c := range []struct{ components, terms, receivers int }{{1000, 17, 1}, {1000, 170, 1}, {10_000, 17, 1}, {10_000, 17, 10}} {
+	for _, c := range []struct{ components, terms, receivers int }{{1000, 17, 1}, {1000, 170, 1}, {10_000, 5, 1}, {10_000, 5, 10}} {
 		b.Run(fmt.Sprintf("components=%d,terms=%d,receivers=%d", c.components, c.terms, c.receivers), func(b *testing.B) {
 			var told atomic.Int64
 			hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
