@@ -127,6 +127,7 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	if last := c.LastEndedTerm(); last != nil && c.Term == nil {
 		row.LastHolder = last.Candidate
 	}
+	row.Job = c.IsJob()
 	row.ScheduleOverdue = row.Schedule != nil && now.Sub(row.Schedule.At) > scheduleGrace
 	row.Ended, row.OnlyObserved = c.HasEnded(), service.TakesNoOrders(g, c)
 	row.Targets = service.TargetStatesOf(g, c)

@@ -198,6 +198,9 @@ func (f rowFilter) urgencyOf(row *api.ComponentRow) int {
 }
 
 func isLeaderless(row *api.ComponentRow) bool {
+	if row.Job {
+		return false
+	}
 	state := row.DisplayState()
 	return state == "vacant" || state == "released" || state == "lapsed" || (state == "unhealthy" && !row.LeaderlessSince.IsZero())
 }

@@ -157,6 +157,7 @@ type ComponentRow struct {
 	OnlyObserved bool `json:"onlyObserved,omitzero"`
 
 	Schedule *view.Schedule `json:"schedule,omitzero"` // a transfer that waits for its time
+	Job      bool           `json:"job,omitzero"`      // it needs no leader between its runs
 	// ScheduleOverdue is set if that time has passed, and something is in the way.
 	ScheduleOverdue bool `json:"scheduleOverdue,omitzero"`
 

@@ -134,7 +134,7 @@ func (f *feed) amend(ctx context.Context, c *view.Component, sequence uint64) ([
 
 // predecessor returns the leader before a confirmed one. isNew is false if the
 // leader has only changed its address, or has reported a term that an observer
-// had recorded already.
+// had recorded already, and for the run of a job.
 func (f *feed) predecessor(confirmed *replay.Entry, shown uint64) (previous string, isNew bool) {
 	c := f.timeline.View().Group(confirmed.Group).Components[confirmed.Component]
 	if last := c.LastEndedTerm(); last != nil {
@@ -142,7 +142,7 @@ func (f *feed) predecessor(confirmed *replay.Entry, shown uint64) (previous stri
 	}
 	notes := c.Term.Notes
 	isKnownHolding := notes != nil && notes.Continues != 0 && shown >= notes.Continues
-	return previous, confirmed.Attempts > 0 && !isKnownHolding
+	return previous, confirmed.Attempts > 0 && !isKnownHolding && !c.IsJob()
 }
 
 // activeAlerts returns a notification for each alert that has not ended, the oldest first.

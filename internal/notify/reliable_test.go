@@ -92,3 +92,15 @@ func TestLateCauseReachesAWaitingNotification(t *testing.T) {
 	require.Contains(t, n.Text, cause.Reason)
 	require.Equal(t, n.Epoch+1, n.Sequence)
 }
+
+func TestRunOfAJobIsNoNews(t *testing.T) {
+	t.Parallel()
+	hook := newReceiver(t, "hook", config.Webhook)
+	i := start(t, settings(t, hook))
+	join := &journal.Join{Candidate: "host", Incarnation: "1", Components: []string{"web"}, Job: true, OncePer: policy.Duration(time.Hour)}
+	i.publish(event("cron", "", join))
+	i.elect("cron", "host")
+	i.elect("demo", "web-1")
+	require.Equal(t, []string{"web-1"}, leaders(hook.accepted(1)))
+	i.awaitText("/v1/groups?group=cron", `"job":true`)
+}

@@ -24,6 +24,7 @@
  * @property {string} [unhealthy]
  * @property {boolean} [healthy]
  * @property {string} [unfitStandbys]
+ * @property {boolean} [job]
  * @property {boolean} [onlyObserved]
  * @property {{reason: string, to?: string, since: string}} [yield]
  * @property {TargetState[]} [targets]

@@ -23,6 +23,7 @@ export function stateOf(row) {
   if (observedTarget(row)) return "observed";
   if (row.ended) return "ended";
   if (row.unobservedSince) return "unknown";
+  if (row.job && (row.released || row.phase === "vacant")) return "idle";
   if (row.released) return "released";
   if (row.lapsed) return "lapsed";
   return row.phase;
@@ -32,6 +33,7 @@ export function stateOf(row) {
 export const states = {
   confirmed: { sign: "●", tone: "good" },
   observed: { sign: "●", tone: "good" },
+  idle: { sign: "○", tone: "good" },
   "in-sync": { sign: "✓", tone: "good" },
   healthy: { sign: "✓", tone: "good" },
   pass: { sign: "✓", tone: "good" },

@@ -8,6 +8,7 @@ const states = {
   confirmed: "A leader works, and its address is known.",
   granted: "A candidate was elected, and has not confirmed its address yet.",
   observed: "A target that journald only watches shows a leader.",
+  idle: "A job waits for its next run.",
   vacant: "Nobody leads.",
   released: "The leader has stepped down, and nobody has followed yet.",
   lapsed: "The leader has stopped renewing its lease.",

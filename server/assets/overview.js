@@ -215,13 +215,15 @@ export class Overview {
     const { at } = place();
     const open = this.opened.get(group.name) ?? isOpen;
     const leaderless = rows.filter(isLeaderless).length;
+    const idle = rows.filter((row) => stateOf(row) === "idle").length;
     const unknown = rows.filter(filters.unknown).length;
     const [first, more] = this.limited("components " + group.name, rows, manyRows);
     return h("details", { class: "group", "data-key": group.name, open },
       h("summary", { "data-section": group.name },
         h("h3", {}, name(group.name)),
         h("span", { class: "counts" },
-          h("span", {}, `${rows.length - leaderless - unknown} with a leader`),
+          h("span", {}, `${rows.length - leaderless - unknown - idle} with a leader`),
+          idle > 0 && h("span", {}, `${idle} idle`),
           leaderless > 0 && h("span", { class: "bad" }, `✕ ${leaderless} without leader`),
           unknown > 0 && h("span", { class: "wait" }, `? ${unknown} unknown`),
           group.paused && h("span", { class: "wait" }, "paused"))),
