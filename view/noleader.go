@@ -106,7 +106,7 @@ func (d *decider) leaderlessSince() time.Time {
 	if c.Term != nil && c.needsLeader() {
 		since = earliest(since, d.lapseSince())
 	}
-	since = earliest(since, d.crashLoopSince(!since.IsZero()))
+	since = earliest(since, d.crashLoopSince(!since.IsZero() && !since.After(d.now)))
 	if since.IsZero() {
 		return since
 	}

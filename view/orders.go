@@ -459,7 +459,9 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
 		f.allComponentsNeedEvaluation = true
 	} else {
 		f.component.resetStateBehindAlert(d.Name)
-		if t := f.component.Term; d.Reason == somebodyLeads && t != nil && t.HasLapsed() && !t.Released && !f.component.HasEnded() {
+		t := f.component.Term
+		mayWork := t != nil && (!f.group.has(feature.Failures) || (t.Confirmed && f.component.needsLeader()))
+		if d.Reason == somebodyLeads && mayWork && t.HasLapsed() && !t.Released && !f.component.HasEnded() {
 			f.beginWork(f.component, f.view.time) // it has renewed its lease after all
 		}
 	}

@@ -110,7 +110,8 @@ func (o *runCommand) addFlags(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&o.checks, "check", nil, "health check of this host: a `URL` or a shell command; can be repeated")
 	addDurationFlag(flags, &o.checkEvery, "check-every", 10*time.Second, "period and time limit of the checks")
 	addDurationFlag(flags, &o.grace, "grace", 10*time.Second, "time from the stop signal to SIGKILL, as far as the lease allows")
-	flags.StringVar(&o.killMode, "kill-mode", killAll, "who gets the stop signal: "+killAll+" for all processes, or mixed for the command first")
+	flags.StringVar(&o.killMode, "kill-mode", killAll,
+		"who gets the stop signal: "+killAll+" for all processes, or mixed for the command first")
 	flags.Func("stop-signal", "the `SIGNAL` that asks the command to stop (default TERM)", func(text string) (err error) {
 		o.stopSignal, err = job.ParseSignal(text)
 		return err

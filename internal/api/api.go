@@ -202,6 +202,9 @@ func (r *ComponentRow) DisplayState() string {
 	if t := r.ObservedTarget(); t != nil {
 		return t.State
 	}
+	if r.Job && (r.State() == "vacant" || r.State() == "released") {
+		return "idle"
+	}
 	if r.Unhealthy != "" && r.State() == "confirmed" {
 		return "unhealthy"
 	}

@@ -196,6 +196,7 @@ func (m *Model) leave(d *journal.Leave) string {
 		delete(c.failedToConfirm, p)
 		if t := c.term; t != nil && k.isHolderOf(t) && m.isManaged() {
 			t.wasLeft = !t.hasLapsed
+			t.stop(m.now)
 		}
 		if t := c.term; t != nil && t.Process == p {
 			t.released = t.released || m.isManaged()

@@ -141,7 +141,8 @@ func (m *Model) strikeSortKey(k *candidate) uint64 {
 
 // failingNames returns the candidates that the alert CandidateFailing must name.
 func (m *Model) failingNames() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.candidates)), func(name string) bool { return !m.keepsFailing(m.candidates[name], m.now) })
+	names := slices.Sorted(maps.Keys(m.candidates))
+	return slices.DeleteFunc(names, func(name string) bool { return !m.keepsFailing(m.candidates[name], m.now) })
 }
 
 func (m *Model) needsCandidateFailingAlert() bool {

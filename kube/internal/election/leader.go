@@ -32,7 +32,9 @@ func (e *Elector) renew(ctx context.Context) {
 }
 
 func (e *Elector) release(ctx context.Context, work Work) error {
-	return e.rewrite(ctx, note{Released: work == Stopped, Stopping: work == Stopping, Overdue: work == Overdue, Successor: e.reporter.Successor()})
+	return e.rewrite(ctx, note{
+		Released: work == Stopped, Stopping: work == Stopping, Overdue: work == Overdue, Successor: e.reporter.Successor(),
+	})
 }
 
 // rewrite writes the Lease if it still shows this term. So its success proves
