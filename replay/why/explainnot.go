@@ -117,7 +117,7 @@ func (b *answerBuilder) addObstacle(cand *view.Candidate, obstacle view.Obstacle
 	case "stopping":
 		b.addStopping(cand, until)
 	case "held-down":
-		b.addHeldDown(cand, cmp.Or(until, " until it passes its checks again"))
+		b.addHeldDown(cand, obstacle.Detail, until)
 	default:
 		b.addHealth(cand, obstacle)
 	}
@@ -150,9 +150,22 @@ func (b *answerBuilder) addStopping(cand *view.Candidate, until string) {
 	}
 }
 
-// addHeldDown explains a hold-down, the period after losing the lead in which a
-// candidate is not elected again. It may stem from another component of the group.
-func (b *answerBuilder) addHeldDown(cand *view.Candidate, until string) {
+// addHeldDown explains a period in which a candidate is not elected: its job is not
+// due, its terms keep failing, or it has stepped down.
+func (b *answerBuilder) addHeldDown(cand *view.Candidate, detail, until string) {
+	switch {
+	case strings.HasPrefix(detail, view.AlreadyRun):
+		b.addPoint("held-down", nil, "%s is not elected, since %s.", cand.Name, detail)
+	case cand.Failed != nil && strings.HasSuffix(detail, "; "+cand.Failed.Report):
+		b.addPoint("held-down", []citation{{cand.Failed.Sequence, "it is the last of its failures"}},
+			"%s is held down%s, since %s.", cand.Name, until, detail)
+	case cand.HeldDown != nil:
+		b.addSteppedDown(cand, cmp.Or(until, " until it passes its checks again"))
+	}
+}
+
+// addSteppedDown explains the hold-down after a term, which may have been in another component of the group.
+func (b *answerBuilder) addSteppedDown(cand *view.Candidate, until string) {
 	ending, cited := b.yieldOf(cand.HeldDown.Yield, cand.Name, []citation{{cand.HeldDown.By, "it began the hold-down"}})
 	term := "its term"
 	if record, ok := b.inquiry.getOrRequest(cand.HeldDown.By); ok && cmp.Or(record.event.Component, b.Component) != b.Component {

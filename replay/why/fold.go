@@ -118,6 +118,9 @@ func (f *Fold) referencedRecords() []uint64 {
 		if cand.Silent != nil {
 			roots = append(roots, cand.Silent.Sequence)
 		}
+		if cand.Failed != nil {
+			roots = append(roots, cand.Failed.Sequence)
+		}
 		if cand.HeldDown != nil {
 			roots = append(roots, cand.HeldDown.By, cand.HeldDown.Yield)
 		}
