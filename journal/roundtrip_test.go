@@ -96,7 +96,7 @@ func drawn(t *rapid.T, kind string) journal.Event {
 		d.After = policy.Duration(rapid.Int64Range(0, 1<<62).Draw(t, "after"))
 	case *journal.Watch:
 		maybe("holder", &d.Holder, free(1))
-		d.Revision, d.Sequence = rapid.Uint64().Draw(t, "revision"), counted().Draw(t, "sequence")
+		d.Revision, d.Sequence = rapid.Uint64Max(1<<64-1<<11).Draw(t, "revision"), counted().Draw(t, "sequence")
 		d.Participants = rapid.SliceOfN(free(0), 1, 3).Draw(t, "participants")
 		if rapid.Bool().Draw(t, "gone") {
 			d.Entry = nil

@@ -305,6 +305,11 @@ func TestSummaryMatchesEntries(t *testing.T) {
 			}})
 			for i := range records {
 				require.NoError(t, timeline.Add(&records[i]))
+				for component, epoch := range openEpochs { // a term that two sources report keeps the later epoch
+					if c := timeline.View().Group("g").Components[component]; c != nil && c.Term != nil && c.Term.Continues(epoch) {
+						openEpochs[component] = c.Term.Epoch
+					}
+				}
 			}
 			summary, err := timeline.End(time.Time{})
 			require.NoError(t, err)

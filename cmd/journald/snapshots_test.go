@@ -37,7 +37,7 @@ func TestPastState(t *testing.T) {
 	require.Contains(t, described, "held by web-1")
 	require.Contains(t, s.must("get", "leaders", "--at", "-1ms"), "web-2")
 	require.Contains(t, s.must("get", "leaders", "--at", "now"), "web-2")
-	require.Equal(t, s.must("get", "events"), s.must("get", "events", "--from", "1d"))
+	require.Equal(t, s.must("get", "events", "--to", then), s.must("get", "events", "--from", "1d", "--to", then))
 	require.Contains(t, s.must("replay", "--from", "1 day ago", "--longer-than", "1min"), "web-2")
 	require.Regexp(t, `^--from yesterday is \d{4}-\d\d-\d\dT00:00:00\S+\.\n$`, s.run("get", "events", "--from", "yesterday").err)
 

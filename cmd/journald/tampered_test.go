@@ -58,8 +58,10 @@ func expose(t *testing.T) *exposedServer {
 	}
 	r := call(t.Context(), lines.String(), s.environ, "publish", "-f", "-")
 	require.Zero(t, r.code, r.err)
-	s.await("/v1/checkpoint?from=201")
-	s.save(s.currentView())
+	s.awaitText("/v1/findings", "OverlappingTerms") // the last record, after which no checkpoint replaces a forged one
+	v := s.currentView()
+	s.await(fmt.Sprintf("/v1/checkpoint?from=%d", v.Sequence()))
+	s.save(v)
 	return s
 }
 

@@ -63,6 +63,7 @@ func generateJournal(tb testing.TB, records uint64) string {
 func measure(tb testing.TB, file string, c command) (took, cpu time.Duration, memory int64) {
 	tb.Helper()
 	cmd := program.Command(tb.Context(), append(c.args, "--file", file)...)
+	cmd.Env = append(cmd.Environ(), "GOGC=") // make test sets it for the compiler
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	start := time.Now()
