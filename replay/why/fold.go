@@ -173,6 +173,12 @@ func componentRecords(c *view.Component) []uint64 {
 		if h.Transfer != nil {
 			roots = append(roots, h.Transfer.Sequence)
 		}
+		if h.Schedule != nil {
+			roots = append(roots, h.Schedule.Sequence)
+		}
+		if h.Dropped != nil { // its alert may still be to come
+			roots = append(roots, h.Dropped.Sequence)
+		}
 	}
 	for _, t := range c.Targets {
 		roots = append(roots, t.Trouble)
