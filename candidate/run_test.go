@@ -128,10 +128,10 @@ func TestWorkThatNeverStops(t *testing.T) {
 
 // Requests are carried out, but their responses are lost for a while. No event
 // is stored twice, and the candidate leads in the end. If its lease has expired
-// meanwhile, it joins again: once for the lease, and once more after a term
-// that it could not start.
+// meanwhile, it joins again: once for the lease, and once after each term that it
+// could not start. That is the first one, and at most one more by rule Regrant.
 func TestLostResponses(t *testing.T) {
-	for outage, maxJoins := range map[time.Duration]int{10 * time.Second: 1, 20 * time.Second: 3} {
+	for outage, maxJoins := range map[time.Duration]int{10 * time.Second: 1, 20 * time.Second: 4} {
 		t.Run(outage.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				sim := newSimulation(t, managedPolicy())
