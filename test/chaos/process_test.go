@@ -86,7 +86,7 @@ func (c *cluster) stop(signal syscall.Signal, hosts ...*host) {
 func (c *cluster) awaitExit(h *host) int {
 	select {
 	case <-h.process.exited:
-	case <-time.After(patience):
+	case <-time.After(5 * patience): // a restore takes the longer, the longer the load has run
 		c.t.Fatalf("the process on %s does not end", h.name)
 	}
 	return h.process.cmd.ProcessState.ExitCode()
