@@ -150,7 +150,7 @@ func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
 	if s := f.component.Schedule(); s != nil && s.Sequence == d.Sequence {
 		f.component.Handover.Schedule = nil
 		if d.Decision != nil && f.group.has(feature.DroppedOrders) && !s.isFulfilledBy(f.component.Term) {
-			f.component.Handover.Dropped = newDroppedOrder("scheduled transfer", s.Sequence, f.view.time, d.Reason)
+			f.component.Handover.Dropped = newDroppedOrder("a scheduled transfer", s.Sequence, f.view.time, d.Reason)
 		}
 		return f.appliedWithoutVersionBump()
 	}

@@ -21,7 +21,7 @@ type droppedOrder struct {
 }
 
 func newDroppedOrder(kind string, sequence uint64, at time.Time, why string) *droppedOrder {
-	return &droppedOrder{Sequence: sequence, At: at, Says: fmt.Sprintf("the %s of record %d was dropped: %s", kind, sequence, truncate(why))}
+	return &droppedOrder{Sequence: sequence, At: at, Says: fmt.Sprintf("%s was dropped at %s: %s", kind, formatTime(at), truncate(why))}
 }
 
 // droppedTransfer describes the stored transfer, which has expired or become impossible. It
@@ -31,9 +31,9 @@ func (g *Group) droppedTransfer(c *Component, now time.Time) *droppedOrder {
 	case !g.has(feature.DroppedOrders), t == nil && order.To == "", t != nil && t.Candidate == order.To:
 		return nil
 	case c.pendingTransfer(now) == nil:
-		return newDroppedOrder("transfer", order.Sequence, order.Until, "no successor was ready within a lease")
+		return newDroppedOrder("a transfer", order.Sequence, order.Until, "no successor was ready within a lease")
 	default:
-		return newDroppedOrder("transfer", order.Sequence, now, g.transferObstacle(c, order.To, order.Force, now))
+		return newDroppedOrder("a transfer", order.Sequence, now, g.transferObstacle(c, order.To, order.Force, now))
 	}
 }
 
@@ -53,7 +53,7 @@ func (d *decider) lastDroppedOrder() (last *droppedOrder) {
 	}
 	for i := range d.group.Pending {
 		if p := &d.group.Pending[i]; p.Component == name && d.deadlinePassed(p.Until) && (last == nil || p.Until.After(last.At)) {
-			last = newDroppedOrder("order", p.Sequence, p.Until, "nobody approved it in time")
+			last = newDroppedOrder("an order", p.Sequence, p.Until, "nobody approved it in time")
 		}
 	}
 	return last

@@ -19,11 +19,11 @@ func TestDroppedOrdersRaiseAnAlert(t *testing.T) {
 	strict := policy.Default()
 	strict.Approvals.Orders = []string{"pause"}
 	for want, events := range map[string][]journal.Data{
-		"the scheduled transfer of record 5 was dropped: b has not joined for this component": {schedule, leave},
-		"the transfer of record 5 was dropped: b has not joined for this component": {
+		"a scheduled transfer was dropped at [^ ]+Z: b has not joined for this component": {schedule, leave},
+		"a transfer was dropped at [^ ]+Z: b has not joined for this component": {
 			&journal.Transfer{To: "b", Force: true, Order: alice}, leave,
 		},
-		"the order of record 6 was dropped: nobody approved it in time": {&journal.Policy{Policy: strict, Order: alice}, &journal.Pause{Order: alice}},
+		"an order was dropped at [^ ]+Z: nobody approved it in time": {&journal.Policy{Policy: strict, Order: alice}, &journal.Pause{Order: alice}},
 		"": {schedule, &journal.Reject{Sequence: 5, Order: alice}},
 	} {
 		v, now := view.New(), epoch
@@ -47,7 +47,7 @@ func TestDroppedOrdersRaiseAnAlert(t *testing.T) {
 				apply(p.Events("projector/p", 1, now)[0])
 			}
 		}
-		require.Equal(t, want, raised)
+		require.Regexp(t, "^"+want+"$", raised)
 		require.NotContains(t, stateOf(t, v), "OrderDropped", "it ends by itself")
 	}
 }
