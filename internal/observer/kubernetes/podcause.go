@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -69,9 +70,13 @@ func (p *podFinder) versions(ctx context.Context, s *loss) iter.Seq[*podState] {
 func (p *podFinder) explain(ctx context.Context, s *loss, pod *podState) *journal.TermCause {
 	grace := time.Duration(pod.Spec.GraceSeconds) * time.Second // a leader may work on for so long
 	deleted := pod.Metadata.DeletedBy.Add(-time.Duration(pod.Metadata.GraceSeconds) * time.Second)
+	var lag time.Duration // the kubelet sets its condition only when the last container has ended
+	if slices.ContainsFunc(pod.Status.Containers, func(c containerStatus) bool { return s.includes(c.State.Terminated.FinishedAt, 0, 0) }) {
+		lag = grace
+	}
 	for _, c := range pod.Status.Conditions {
 		isCarriedOut := !pod.Metadata.DeletedBy.IsZero() || c.Reason == corev1.PodReasonTerminationByKubelet
-		if c.Type == string(corev1.DisruptionTarget) && c.Status == corev1.ConditionTrue && isCarriedOut && s.includes(c.Since, grace, 0) {
+		if c.Type == string(corev1.DisruptionTarget) && c.Status == corev1.ConditionTrue && isCarriedOut && s.includes(c.Since, grace, lag) {
 			return &journal.TermCause{Name: words.Eviction, Reason: evictionText(c.Reason)}
 		}
 	}
@@ -97,7 +102,10 @@ func evictionText(reason string) string {
 	return "its pod was evicted"
 }
 
+// containerCause returns the gravest end of a container, since the status does not tell which one has led.
 func containerCause(s *loss, containers []containerStatus) *journal.TermCause {
+	var crash, exit *journal.TermCause
+	othersRun := slices.ContainsFunc(containers, func(c containerStatus) bool { return c.State.Terminated.FinishedAt.IsZero() })
 	for _, c := range containers {
 		name := "its container"
 		if len(containers) > 1 {
@@ -110,13 +118,14 @@ func containerCause(s *loss, containers []containerStatus) *journal.TermCause {
 				return &journal.TermCause{Name: words.OOMKill, Reason: name + " was OOMKilled"}
 			case !s.includes(end.FinishedAt, 0, 0):
 			case end.ExitCode != 0 && !s.isReleased:
-				return &journal.TermCause{Name: words.Crash, Reason: fmt.Sprintf("%s crashed with exit code %d", name, end.ExitCode)}
+				crash = cmp.Or(crash, &journal.TermCause{Name: words.Crash, Reason: fmt.Sprintf("%s crashed with exit code %d", name, end.ExitCode)})
+			case othersRun && end == c.State.Terminated: // until it is restarted, an eviction may be under way
 			default:
-				return &journal.TermCause{Name: words.Exit, Reason: fmt.Sprintf("%s exited with code %d", name, end.ExitCode)}
+				exit = cmp.Or(exit, &journal.TermCause{Name: words.Exit, Reason: fmt.Sprintf("%s exited with code %d", name, end.ExitCode)})
 			}
 		}
 	}
-	return nil
+	return cmp.Or(crash, exit)
 }
 
 // rollout returns the workload of a pod, such as "Deployment web", if that has a newer
