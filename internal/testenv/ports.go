@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"testing"
 )
 
@@ -15,6 +16,14 @@ import (
 const (
 	firstPort = 16384
 	portCount = 16384
+)
+
+// The tests of a process share one order, so that none gets the port of a server that is down.
+//
+//nolint:gochecknoglobals,gosec // see above; no secret
+var (
+	portOrder   = rand.Perm(portCount)
+	portsProbed atomic.Uint32
 )
 
 // FreeAddresses returns n different loopback addresses, as host:port, that were
@@ -37,7 +46,8 @@ func FreeAddresses(tb testing.TB, n int) []string {
 // random order makes that unlikely among tests that run in parallel.
 func freePorts(n int) (ports []int, err error) {
 	var listenErr error
-	for _, i := range rand.Perm(portCount) { //nolint:gosec // no secret
+	for range portCount {
+		i := portOrder[portsProbed.Add(1)%portCount]
 		if len(ports) == n {
 			return ports, nil
 		}

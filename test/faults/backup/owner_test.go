@@ -172,6 +172,7 @@ func TestSecondJournalWritesNothing(t *testing.T) {
 func TestArchiveWithoutItsMarkIsUnavailable(t *testing.T) {
 	s := newSite(t, 1)
 	s.start()
+	s.awaitArchived(s.publish(1)) // only then does it know that it has a mark
 	s.stop(syscall.SIGTERM, s.members...)
 	s.copyFiles(s.path("m0"), s.path("old"))
 	s.start()
