@@ -221,6 +221,9 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 		return
 	}
 	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy, NeededSince: c.Vacancy().NeededSince}
+	if d.Decision != nil && c.Term.HasLapsed() && f.group.has(feature.Accounts) {
+		v.RecordedAt = cmp.Or(c.Vacancy().RecordedAt, v.RecordedAt) // the revoke has only waited for a successor
+	}
 	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
 		v.StoppedBy = f.occurredAt
 		if d.Decision != nil {

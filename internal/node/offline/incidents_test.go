@@ -33,6 +33,7 @@ func TestWhyNamesWhatMadeTheDowntimeLong(t *testing.T) {
 		crash + wait + standby + confirm:                                          "Nobody led for 8 s. No standby could take over until 00:01:08 UTC.",
 		pause + resume + crash + wait + standby + confirm:                         "Nobody led for 8 s. No standby could take over until 00:01:08 UTC.",
 		standby + pause + crash + wait + resume + confirm + ", " + pause + resume: "for 8 s. The failover waited for a pause (network work) until 00:01:08 UTC.",
+		"{silent: a}, {advance: 1m}, " + standby + confirm:                        "No standby could take over until 00:02:00 UTC.",
 		crash:                   "Nobody has led since 00:01:00 UTC. No standby can take over.",
 		standby + pause + crash: "Nobody has led since 00:01:00 UTC. The failover waits for a pause (network work).",
 	} {
