@@ -85,6 +85,8 @@ func TestTransferToCandidateWithoutHeartbeat(t *testing.T) {
 	h.until("the refusal names the heartbeats", func() bool {
 		return strings.Contains(h.order(path+"?dryRun=true", `{"to":"b",`+byAlice+`}`).body, "sends heartbeats")
 	})
+	h.appendAll(`{"kind":"transfer","group":"g","component":"web","to":"b",` + byAlice + `}`)
+	h.until("the next order would clear an alert", func() bool { return strings.Contains(h.do("GET", "/v1/findings", "", "").body, "OrderDropped") })
 	for _, force := range []string{"", `"force":true,`} {
 		a := h.order(path, `{"to":"b",`+force+byAlice+`}`)
 		require.Equal(t, http.StatusConflict, a.status, a.body)

@@ -36,7 +36,7 @@ func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun)
 		switch d := e.Data.(type) {
 		case *journal.Transfer:
 			isAccepted := preview.Verdict == view.Applied || preview.Verdict == view.PendingApproval
-			hasNoSuccessor := isAccepted && len(preview.Decisions) == 0
+			hasNoSuccessor := isAccepted && !slices.ContainsFunc(preview.Decisions, func(d api.Decision) bool { return d.AlertName == "" })
 			if hasNoSuccessor {
 				preview.Verdict = view.Invalid
 				preview.Reason = "the transfer would fail: no possible successor sends heartbeats"

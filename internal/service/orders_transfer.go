@@ -99,8 +99,7 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 		return yieldProgress(term), nil
 	case isOldTerm && tp.isNewOrder:
 		// The projector has handled the order without ordering a yield.
-		return "", tp.failureProblem(result,
-			"the state had changed when the projector decided; see ?dryRun=true")
+		return "", tp.failureProblem(result, whyDropped(c))
 	case !tp.isExpectedLeader(term.Candidate):
 		return "", tp.failureProblem(result,
 			term.Candidate+" holds the term, as epoch "+strconv.FormatUint(term.Epoch, 10)+
@@ -132,6 +131,13 @@ func (tp *transferProgress) isExpectedLeader(candidate string) bool {
 		return candidate != tp.previousHolder
 	}
 	return candidate == tp.requestedSuccessor
+}
+
+func whyDropped(c *view.Component) string {
+	if c.Handover != nil && c.Handover.Dropped != nil {
+		return c.Handover.Dropped.Says
+	}
+	return "the state had changed when the projector decided; see ?dryRun=true"
 }
 
 func yieldProgress(term *view.Term) string {
