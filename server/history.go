@@ -178,6 +178,7 @@ func describeTerm(t tracker.Term, find func(uint64) *journal.Record) api.Term {
 		Address: publishedAddress(find(t.AddressBy).Event.Data),
 		Sender:  cmp.Or(find(t.Epoch).Event.Sender(), find(t.ConfirmedBy).Event.Sender()),
 	}
+	out.IsConfirmLost = t.ConfirmedBy != 0 && find(t.ConfirmedBy).Event.Data == nil
 	if t.IsLate {
 		out.Epoch, out.IsLate = 0, true
 	}

@@ -292,7 +292,17 @@ func (s *Server) withMiddleware(h http.Handler) http.Handler {
 			api.NewError(http.StatusForbidden, "cross-origin",
 				"a browser sent this request for another site"))
 	}))
-	return s.opts.Metrics.Measure(s.recoverPanic(s.checkHost(origin.Handler(h))))
+	return s.opts.Metrics.Measure(s.recoverPanic(s.checkHost(origin.Handler(s.markPassive(h)))))
+}
+
+// markPassive lets a client tell the answers of a passive copy from those of its original.
+func (s *Server) markPassive(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.opts.ReadOnly != nil && s.opts.ReadOnly() != nil {
+			w.Header().Set(api.PassiveHeader, "true")
+		}
+		h.ServeHTTP(w, r)
+	})
 }
 
 // recoverPanic answers 500 if a handler panics, and logs the panic.

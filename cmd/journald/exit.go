@@ -111,7 +111,10 @@ func exitCode(ctx context.Context, err error) int {
 	if _, ok := errors.AsType[config.Problems](err); ok {
 		return exitUsage
 	}
-	if errors.Is(err, export.ErrDamaged) || errors.Is(err, export.ErrPruned) {
+	if errors.Is(err, export.ErrPruned) {
+		return exitUnknown
+	}
+	if errors.Is(err, export.ErrDamaged) {
 		return exitNegative
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

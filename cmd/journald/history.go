@@ -150,6 +150,9 @@ func (t *componentTerm) confirmationDelay() string {
 	if t.IsLate {
 		return "reported late"
 	}
+	if t.IsConfirmLost {
+		return notKnown
+	}
 	if t.ConfirmedAt.IsZero() {
 		return "never"
 	}

@@ -377,10 +377,10 @@ func mayBeStored(ctx context.Context, err error) bool {
 }
 
 // wasNotStored reports whether err proves that nothing was stored: no
-// connection was made, the journal is full, or the request was over a limit.
+// connection was made, the journal is full or passive, or the request was over a limit.
 func wasNotStored(err error) bool {
 	if p, ok := errors.AsType[*problem](err); ok {
-		return p.Status == http.StatusInsufficientStorage || p.Status == http.StatusTooManyRequests
+		return p.Status == http.StatusInsufficientStorage || p.Status == http.StatusTooManyRequests || p.Type == api.ProblemPrefix+"passive"
 	}
 	failed, ok := errors.AsType[*net.OpError](err)
 	return ok && failed.Op == "dial"

@@ -57,6 +57,8 @@ type remote struct {
 	serverErr  error
 	servers    string // server as it was before
 
+	passiveOnce sync.Once // for the note about a passive copy
+
 	// mayChangeServer lets a watch go on with another server of the list. It is
 	// for commands that only read, on one goroutine.
 	mayChangeServer bool
@@ -129,6 +131,9 @@ func (r *remote) do(
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, r.requestError(ctx, err)
+	}
+	if response.Header.Get(api.PassiveHeader) != "" {
+		r.passiveOnce.Do(func() { fmt.Fprintln(r.err, "This server is a passive copy, so it does not know who leads now.") })
 	}
 	if response.StatusCode < 300 {
 		return response, nil

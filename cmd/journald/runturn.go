@@ -73,7 +73,8 @@ func (o *runCommand) limitWait(ctx context.Context) {
 		case holder != "":
 			o.giveUp(&exitError{code: exitTimeout, err: fmt.Errorf("the command was not run: %s still holds the lock after %s", holder, limit)})
 		default:
-			o.giveUp(&exitError{code: exitTimeout, err: fmt.Errorf("the command was not run: %s was not elected within %s", o.name, limit)})
+			o.giveUp(&exitError{code: exitTimeout, err: fmt.Errorf("the command was not run: %s was not elected within %s; "+
+				"it may be excluded, or its group paused", o.name, limit)})
 		}
 	}
 }

@@ -155,8 +155,8 @@ func verifySummary(sum *verify.Summary, counts comparisonCounts) string {
 	if sum.Redacted > 0 {
 		text += "; " + plural(sum.Redacted, "record") + " redacted, so their content can't be checked"
 	}
-	if sum.Records == 0 {
-		return text // no records, no Merkle root and no view
+	if sum.Records == 0 || sum.View == "" {
+		return text // without the first records there is no view
 	}
 	return text + fmt.Sprintf(". Root %s, view %.12s", sum.Root, sum.View)
 }

@@ -351,6 +351,9 @@ type Term struct {
 	EndSequence uint64    `json:"endedBy,omitzero"` // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`  // reason in the revoke, or "superseded"
 
+	// IsConfirmLost is set if the term was confirmed, and the archive has lost that record.
+	IsConfirmLost bool `json:"confirmLost,omitzero"`
+
 	// IsLate is set if the term was reported after its successor, and so has no epoch.
 	IsLate bool `json:"late,omitzero"`
 

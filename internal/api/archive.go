@@ -22,3 +22,6 @@ type Archive struct {
 	Cut   uint64 `json:"cut,omitzero"` // newest record that is only in the archive
 	Fault string `json:"fault,omitzero"`
 }
+
+// PassiveHeader is in each answer of a passive copy, whose leaders are those of its backup.
+const PassiveHeader = "Journald-Passive"

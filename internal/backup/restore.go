@@ -268,7 +268,7 @@ func (r *Restore) writerAtEnd(ctx context.Context) (*segment.Writer, error) {
 		return nil, err
 	}
 	if r.Archive.Last() == 0 {
-		return nil, errors.New("the archive has no records: check archive.location, or name an exported file")
+		return nil, fmt.Errorf("%w: it has no records: check archive.location, or name an exported file", journal.ErrArchive)
 	}
 	return w, r.Archive.Check(ctx, w.Next(), r.Archive.Last(), func(batch []journal.Record) error { return w.Add(ctx, batch) })
 }

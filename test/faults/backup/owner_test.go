@@ -92,6 +92,7 @@ func TestRestoredCopyIsPassiveUntilPromoted(t *testing.T) {
 	require.Contains(t, other.run("restore", s.path("archive"), "--config", other.file()), "passive copy")
 	other.launch("serve", other.members...)
 	other.awaitOutput("g/c", "get", "leaders")
+	require.Contains(t, other.run("why", "g/c"), "does not know who leads now")
 	other.fails("passive copy", "check")
 	require.Zero(t, other.tryTerms(t.Context(), other.url(), 1))
 	other.fails("is alive", "promote", "--config", other.file())
