@@ -51,7 +51,7 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 		return result.result()
 	}
 
-	for signalAll(int(group), syscall.SIGKILL) {
+	for make(strays).signalAll(int(group), syscall.SIGKILL) {
 		time.Sleep(stoppingCheckEvery)
 	}
 	return killedBy(syscall.SIGKILL), errors.Join(fmt.Errorf("%w: its guard has ended: %s", ErrStopped, state), err, waitErr)

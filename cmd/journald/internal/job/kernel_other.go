@@ -10,7 +10,7 @@ import (
 
 // These systems have process groups, and none of the other means of kernel_linux.go.
 
-func signalAll(group int, s syscall.Signal) (isAlive bool) {
+func (strays) signalAll(group int, s syscall.Signal) (isAlive bool) {
 	return group != 0 && syscall.Kill(-group, s) == nil
 }
 

@@ -31,22 +31,38 @@ func isZombie(p *procfs.ProcStat) bool { return p.State == "Z" && p.NumThreads <
 
 // signalAll signals a process group, and the descendants of this process that have left
 // it. It reports whether a descendant is alive.
-func signalAll(group int, s syscall.Signal) (isAlive bool) {
+func (known strays) signalAll(group int, s syscall.Signal) (isAlive bool) {
 	if group == 0 {
 		return false
 	}
 	_ = syscall.Kill(-group, s) // it may be empty
+	if s == syscall.SIGKILL {
+		known.kill()
+	}
 	children := processesByParent()
 	for queue := children[os.Getpid()]; len(queue) > 0; queue = queue[1:] {
 		p := &queue[0]
 		if p.PGRP != group {
 			_ = syscall.Kill(p.PID, s) // it may just have ended
+			known[p.PID] = p.Starttime
 		}
 		isAlive = isAlive || !isZombie(p)
 		queue = append(queue, children[p.PID]...)
 		delete(children, p.PID)
 	}
 	return isAlive
+}
+
+// kill needs no search of all processes, which on a busy host may take longer than the [fuse] allows.
+func (known strays) kill() {
+	for pid, started := range known {
+		if p, err := procfs.NewProc(pid); err == nil {
+			if stat, err := p.Stat(); err == nil && stat.Starttime == started {
+				_ = syscall.Kill(pid, syscall.SIGKILL) // it may just have ended
+			}
+		}
+	}
+	clear(known)
 }
 
 // ReapOrphans collects the processes that this one inherits, as PID 1 or from a guard,

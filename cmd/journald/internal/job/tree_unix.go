@@ -18,17 +18,21 @@ type tree struct {
 	pid          int
 	callersGroup int // that of `journald run`, which lends its terminal
 	changed      chan os.Signal
+	strays       strays
 
 	hasExited bool // the command itself
 	exit      Exit
 }
+
+// strays has the start times of the descendants that were seen outside the process group, by their ids.
+type strays map[int]uint64
 
 func startTree(command []string, ignored signalSet) (*tree, error) {
 	group, err := syscall.Getpgid(os.Getppid())
 	if err := errors.Join(err, adoptOrphans()); err != nil {
 		return nil, err
 	}
-	t := &tree{callersGroup: group, changed: make(chan os.Signal, 1)}
+	t := &tree{strays: strays{}, callersGroup: group, changed: make(chan os.Signal, 1)}
 	signal.Notify(t.changed, syscall.SIGCHLD)
 
 	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: hasTerminal(group), Ctty: syscall.Stdin}
@@ -54,7 +58,7 @@ func (t *tree) poll() (isGone bool) {
 		pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG|syscall.WUNTRACED, nil)
 		switch {
 		case errors.Is(err, syscall.ECHILD):
-			return !signalAll(t.pid, 0)
+			return !t.strays.signalAll(t.pid, 0)
 		case pid <= 0:
 			return false
 		case pid != t.pid:
@@ -74,7 +78,7 @@ func (t *tree) signal(s syscall.Signal) {
 	}
 }
 
-func (t *tree) signalAll(s syscall.Signal) { signalAll(t.pid, s) }
+func (t *tree) signalAll(s syscall.Signal) { t.strays.signalAll(t.pid, s) }
 
 func signalName(s syscall.Signal) string { return cmp.Or(unix.SignalName(s), s.String()) }
 
