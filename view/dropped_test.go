@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -35,7 +36,7 @@ func TestDroppedOrdersRaiseAnAlert(t *testing.T) {
 			&journal.Grant{Candidate: "a", Session: "S1"},
 		}, events...) {
 			component := map[string]string{"grant": "web", "schedule": "web", "transfer": "web", "reject": "web"}[data.Kind()]
-			apply(journal.Event{ID: sessionOf(i), Source: journal.SourceOf(data), Group: "g", Component: component, Data: data})
+			apply(journal.Event{ID: strconv.Itoa(i), Source: journal.SourceOf(data), Group: "g", Component: component, Data: data})
 		}
 
 		var raised string

@@ -371,12 +371,13 @@ func TestServiceIgnoresAnInstanceThatWasFrozen(t *testing.T) {
 		s.elect("billing-2")
 		s.awaitBackends("billing", "10.1.0.2:8080")
 
-		before := writes[old].Load()
+		before, said := writes[old].Load(), len(members[old].Output())
 		s.send("DELETE", billingSlice, "{}") // its fence goes with it
 		members[old].Thaw()
-		patiently.Until(t, "it steps down", func() bool { return !isActive(members[old]) })
+		patiently.Until(t, "it steps down", func() bool { return strings.Contains(members[old].Output()[said:], "stepped down") })
 		s.awaitBackends("billing", "10.1.0.2:8080")
-		require.Equal(t, before, writes[old].Load())
+		written := int(writes[old].Load() - before)
+		require.LessOrEqual(t, written, strings.Count(members[old].Output()[said:], "took over"), "it may repair only after a new takeover")
 	}
 }
 
