@@ -384,8 +384,8 @@ func (p *Projector) checkLogEnd(ctx context.Context) (last uint64, err error) {
 
 		if time.Since(start) > logEndTimeout {
 			return 0, fmt.Errorf("%w: its newest record is %d, and %d was there: "+
-				"it lost its end, or was restored from something older; "+
-				"keep all data directories, and start from the newest copy of it, or run `journald restore` with new ones", journal.ErrHole, last, known)
+				"it lost its end, or was restored from something older; keep all data directories, "+
+				"and start from the newest copy of it, or run `journald restore` with new ones", journal.ErrHole, last, known)
 		}
 		if !sleep.For(ctx, logEndTimeout/20) {
 			return 0, fmt.Errorf("ask the log for its newest record: %w", context.Cause(ctx))

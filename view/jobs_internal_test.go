@@ -33,9 +33,9 @@ func TestEachTickHasOneRunAtAnyPhase(t *testing.T) {
 	for period, jitter := range map[time.Duration]time.Duration{10 * time.Second: 1500 * time.Millisecond, time.Minute: 9 * time.Second, time.Hour: 14 * time.Second} {
 		for phase := -time.Minute; phase < time.Minute; phase += time.Second {
 			play := runsOf(period)
-			for i := range time.Duration(30) {
+			for i := range 30 {
 				host := func() time.Time {
-					return midnight.Add(i*period + phase - jitter + time.Duration(random.Int64N(int64(2*jitter))))
+					return midnight.Add(time.Duration(i)*period + phase - jitter + time.Duration(random.Int64N(int64(2*jitter))))
 				}
 				require.Equal(t, 1, play(host(), host(), host()), "tick %d of %s at phase %s", i, period, phase)
 			}
@@ -47,8 +47,8 @@ func TestOddTicks(t *testing.T) {
 	midnight := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	require.Equal(t, 2, runsOf(time.Hour)(midnight.Add(40*time.Minute), midnight.Add(time.Hour)), "a late run does not shift the next")
 	play, runs := runsOf(time.Minute), 0
-	for i := range time.Duration(3600) {
-		runs += play(midnight.Add(i * time.Second))
+	for i := range 3600 {
+		runs += play(midnight.Add(time.Duration(i) * time.Second))
 	}
 	require.InDelta(t, 61, runs, 1, "frequent ticks")
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // A grant that arrives after its successor's opens no term, since epochs must rise. But its holder
-// has led, so the history gets it between its neighbours, by the times that it states (rule LateTerm).
+// has led, so the history gets it between its neighbors, by the times that it states (rule LateTerm).
 
 const (
 	maxLateReports    = 16 // sessions whose reports wait for the rest

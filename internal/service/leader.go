@@ -47,8 +47,8 @@ func LeaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
 	}
 
 	// Only the oldest rules don't note the stop. Under newer ones the alert may outlast the start of a working leader.
-	isOverdue := c.Term.Confirmed && c.Term.Began == 0 && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
-	return live.HasLapsed(g, c.Term) || isOverdue || (c.Term.Stopped != 0 && !HolderHasStopped(g, c.Term))
+	isDown := c.Term.Confirmed && c.Term.Began == 0 && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
+	return live.HasLapsed(g, c.Term) || isDown || (c.Term.Stopped != 0 && !HolderHasStopped(g, c.Term))
 }
 
 // HolderHasStopped reports whether the holder of an open term has released it,

@@ -26,7 +26,7 @@ func asVersion(t *testing.T, url, version string) string {
 		if err != nil {
 			return
 		}
-		defer client.Close()
+		defer func() { _ = client.Close() }()
 		go func() { _, _ = io.Copy(upstream, client) }()
 		for text := make([]byte, 1<<16); err == nil; {
 			var n int

@@ -50,6 +50,8 @@ func TestTimelineHasTheOutageOfJournald(t *testing.T) {
 	s.until("it is more than a handover", func() bool { return time.Since(killed) > time.Second })
 	s.start()
 	var page api.Timeline
-	s.until("it is shown", func() bool { return s.client.Get(t.Context(), s.url()+"/v1/timeline", &page) == nil && len(page.Outages) > 0 })
+	s.until("it is shown", func() bool {
+		return s.client.Get(t.Context(), s.url()+"/v1/timeline", &page) == nil && len(page.Outages) > 0
+	})
 	require.WithinRange(t, killed, page.Outages[0].Since, page.Outages[0].Until)
 }

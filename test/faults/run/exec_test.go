@@ -20,7 +20,7 @@ import (
 func (u user) shell(run, script string) *exec.Cmd {
 	command := exec.CommandContext(u.t.Context(), "bash", "-c", script)
 	if journald := u.command(run); run != "" {
-		command.Env = append(journald.Env, "RUN="+strings.Join(journald.Args, " ")+" --")
+		command.Env = append(journald.Environ(), "RUN="+strings.Join(journald.Args, " ")+" --")
 	}
 	return command
 }

@@ -91,7 +91,7 @@ func TestRealProgramsFinishTheirWork(t *testing.T) {
 // try calls stop during the work. That returns the program itself, or its successor.
 func (p realProgram) try(u user, run string, stop func(*process) *process) {
 	t := u.t
-	dir, err := os.MkdirTemp("", "run") //nolint:usetesting // other users must get in, and a socket needs a short path
+	dir, err := os.MkdirTemp("", "run") // other users must get in, and a socket needs a short path
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
 	require.NoError(t, os.Chmod(dir, 0o777))

@@ -48,7 +48,7 @@ func firstLine(path string) string {
 	if err != nil {
 		return ""
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()              // it was only read
 	head, _ := io.ReadAll(io.LimitReader(file, 256)) // exec reports a file that can't be read
 	line, _, _ := bytes.Cut(head, []byte("\n"))
 	return string(line)

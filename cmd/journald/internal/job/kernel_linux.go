@@ -30,7 +30,7 @@ func tryExec(path string) error {
 	if errors.Is(err, syscall.ENOEXEC) || errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ELIBBAD) || errors.Is(err, syscall.ELOOP) {
 		return err
 	} else if err != nil {
-		return nil //nolint:nilerr // tracing may be forbidden, which says nothing about the program
+		return nil // tracing may be forbidden, which says nothing about the program
 	}
 	err = syscall.Kill(pid, syscall.SIGKILL)
 	for isGone := false; err == nil && !isGone; {
