@@ -106,13 +106,13 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
 	case <-s.started:
 		s.handler.ServeHTTP(w, r)
-	case <-r.Context().Done():
+		return
+	case <-r.Context().Done(): // the client may still read, and no answer would be an empty 200
 	case <-timeout.C:
-		starting := api.NewError(http.StatusServiceUnavailable, "starting",
-			"journald is starting; it is "+reason)
-		starting.RetryAfter = time.Second
-		writeError(w, starting)
 	}
+	starting := api.NewError(http.StatusServiceUnavailable, "starting", "journald is starting; it is "+reason)
+	starting.RetryAfter = time.Second
+	writeError(w, starting)
 }
 
 // HandOver passes the waiting requests to the handler of the started server.
