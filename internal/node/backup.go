@@ -114,7 +114,7 @@ func (n *Node) newBackup() *backup.Backup {
 			return p
 		},
 		Absent: func() []string {
-			if n.effective.NATS.Embedded {
+			if n.config.Settings.NATS.Embedded {
 				return nil // the gateway refuses them
 			}
 			return n.Projector.AbsentOldClients(time.Hour)

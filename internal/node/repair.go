@@ -18,7 +18,7 @@ func (n *Node) awaitHole(ctx context.Context) error {
 }
 
 func (n *Node) watchRebuild(ctx context.Context) error {
-	if n.effective.Retention.IsOn() {
+	if n.config.Settings.Retention.IsOn() {
 		n.Log.WatchRebuild(ctx, n.status.NoteRebuild)
 	}
 	<-ctx.Done()
@@ -26,7 +26,7 @@ func (n *Node) watchRebuild(ctx context.Context) error {
 }
 
 func (n *Node) adoptRebuild(ctx context.Context, lost string) (bool, error) {
-	if !n.effective.Retention.IsOn() {
+	if !n.config.Settings.Retention.IsOn() {
 		return false, nil
 	}
 	return n.Log.AdoptRebuild(ctx, lost)
