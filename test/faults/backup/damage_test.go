@@ -21,6 +21,7 @@ func (s *site) cutTwoTails() string {
 	s.start()
 	s.awaitCut(1)
 	s.run("publish", "grant", "old/c", "candidate=veteran", "session=1")
+	s.run("publish", "confirm", "old/c", "candidate=veteran", "address=a", "session=1")
 	for range 6 {
 		s.awaitArchived(s.publish(100))
 	}
