@@ -220,7 +220,7 @@ func (d *drainCommand) send(ctx context.Context, step *drainStep, args []string)
 	}
 	o := d.operatorCommand
 	if o.kind = step.Kind; o.kind == "transfer" {
-		o.wait, o.duration, o.until = true, 0, whenFlag{}
+		o.wait, o.isDrainStep, o.duration, o.until = true, true, 0, whenFlag{}
 	}
 	path, err := o.parseArgs(args)
 	if err != nil {

@@ -53,6 +53,8 @@ type operatorCommand struct {
 	at    whenFlag // makes it a schedule
 
 	stopTime time.Duration // that the leader has announced, by which --wait outlasts --timeout
+
+	isDrainStep bool // the user's command lacks the flags of this one
 }
 
 func newExclude(r *remote) *cobra.Command {
@@ -411,6 +413,9 @@ func (o *operatorCommand) advice(refused *api.Refusal) string {
 		remedy = "--force transfers it all the same"
 		if o.to == "" {
 			remedy = "--to CANDIDATE " + remedy
+		}
+		if o.isDrainStep {
+			remedy = "with `journald transfer`, " + remedy
 		}
 	case api.RemedyEvent:
 		remedy = fmt.Sprintf(
