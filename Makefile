@@ -30,7 +30,7 @@ LINTER := CGO_ENABLED=0 go tool -modfile=tools/go.mod golangci-lint
 help:
 	@echo 'For every change:'
 	@awk -F ':.* ### ' '/^[a-z-]+:.* ### / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-	@echo 'For some changes (see docs/testing.md and docs/releasing.md):'
+	@echo 'For some changes (see docs/internals/testing.md and docs/internals/releasing.md):'
 	@awk -F ':.* ## ' '/^[a-z-]+:.* ## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: run

@@ -1,5 +1,5 @@
 # The targets that run tests. A test's build tags decide which of them runs it, as
-# docs/testing.md describes.
+# docs/internals/testing.md describes.
 
 # SEED makes random cases and faults the same in each run. The targets crash, fuzz
 # and soak use new ones.
@@ -93,7 +93,7 @@ elector:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/elector ./internal/testenv/cmd/elector
 
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
-# the full counts, and CHAOS=etcd those for etcd. docs/testing.md explains the variables.
+# the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
 ifeq ($(CHAOS),)
 CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities
 CHAOS_LOSSES ?= 6

@@ -14,7 +14,7 @@
 # tls: {cert: "", key: "", clientCA: ""}
 
 # Clients identify themselves by a token (`journald token create`), by a certificate of tls.clientCA, or in Kubernetes by the token
-# of their service account, which needs this audience. Then each request needs a rule that allows it. docs/security.md has the roles.
+# of their service account, which needs this audience. Then each request needs a rule that allows it. docs/operations/security.md has the roles.
 # auth:
 #   tokens: ""                  # file with names and the hashes of their tokens
 #   kubernetes: {audience: "", verify: review, issuers: ""}  # or keys: check the signature, without a call for each token
@@ -55,7 +55,7 @@ nats:
   # replicas: 1                 # copies of the journal. On a cluster use 3, or only one server has the journal
   #
   # Connect the embedded servers of three instances to a cluster, which forms when all of them run. A single instance can grow
-  # into one: see docs/cluster.md. Addresses beyond loopback need ca, or insecure: true.
+  # into one: see docs/operations/cluster.md. Addresses beyond loopback need ca, or insecure: true.
   # cluster:
   #   name: journal
   #   listen: 10.0.0.1:6222
@@ -134,7 +134,7 @@ nats:
 #   kmsKey: ""                  # key for SSE-KMS, if the bucket's policy demands one
 #   cloudIdentity: false        # ask AWS's metadata or token service for credentials
 
-# Keeps older records only in the archive. It can't be switched off again, so read docs/backup.md first.
+# Keeps older records only in the archive. It can't be switched off again, so read docs/operations/backup.md first.
 # retention:
 #   keep: 0s                    # age up to which records stay in the live journal, such as 720h, at least 10m; 0s keeps all
 #   forgetAfter: 168h           # with keep: time after which what has ended leaves the view; 0s means never

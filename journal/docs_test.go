@@ -22,10 +22,10 @@ var (
 	memberName  = regexp.MustCompile("`([a-zA-Z]+)(\\??)`")
 )
 
-// TestDocumentedEvents checks docs/events.md against the code: it has each kind
+// TestDocumentedEvents checks docs/reference/events.md against the code: it has each kind
 // once, in the order of Kinds, with all of its members and a valid example.
 func TestDocumentedEvents(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "docs", "events.md"))
+	text, err := os.ReadFile(filepath.Join("..", "docs", "reference", "events.md"))
 	require.NoError(t, err)
 	page, _, _ := strings.Cut(string(text), "\n## Verdicts")
 

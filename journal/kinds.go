@@ -20,7 +20,7 @@ func kindOf[T any, P interface {
 	return kindOfEvent{name: P(new(T)).Kind(), newData: func() Data { return P(new(T)) }, isPublic: isPublic}
 }
 
-// kinds has all kinds of event, in the order of docs/events.md.
+// kinds has all kinds of event, in the order of docs/reference/events.md.
 var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read for each record
 	// Reports by services and observers.
 	kindOf[Join](true), kindOf[Leave](true), kindOf[Grant](true), kindOf[Revoke](true), kindOf[Confirm](true), kindOf[Ready](true),
@@ -38,7 +38,7 @@ var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read 
 }
 
 // Kinds returns the names of all kinds of event, in the order of
-// docs/events.md.
+// docs/reference/events.md.
 func Kinds() (names []string) {
 	for _, k := range kinds {
 		names = append(names, k.name)

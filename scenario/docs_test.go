@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDocumentation runs the example of docs/scenarios.md, and checks that the
+// TestDocumentation runs the example of docs/reference/scenarios.md, and checks that the
 // page has every verb.
 func TestDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../docs/scenarios.md")
+	page, err := os.ReadFile("../docs/reference/scenarios.md")
 	require.NoError(t, err)
 	_, example, found := strings.Cut(string(page), "```yaml\n")
 	require.True(t, found)

@@ -24,7 +24,7 @@ import (
 )
 
 // FuzzElections plays random elections, and compares each record, decision and
-// state with those of a model that was made from docs/decisions.md.
+// state with those of a model that was made from docs/internals/rules.md.
 func FuzzElections(f *testing.F) {
 	f.Add(uint64(0))
 	f.Fuzz(func(t *testing.T, seed uint64) {

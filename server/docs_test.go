@@ -9,13 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docs/reference/http.md has every route in the source, and docs/api.md every
+// docs/reference/http-routes.md has every route in the source, and docs/reference/http-conventions.md every
 // problem code.
 func TestReferenceIsComplete(t *testing.T) {
-	text, err := os.ReadFile("../docs/api.md")
+	text, err := os.ReadFile("../docs/reference/http-conventions.md")
 	require.NoError(t, err)
 	page := string(text)
-	operations, err := os.ReadFile("../docs/reference/http.md")
+	operations, err := os.ReadFile("../docs/reference/http-routes.md")
 	require.NoError(t, err)
 	for _, route := range routesInSource(t) {
 		require.Contains(t, string(operations), "\n## "+route+"\n")

@@ -1,5 +1,5 @@
 // Package view derives the current leaders from the journal, and decides on
-// elections, yields and alerts. docs/decisions.md has all rules.
+// elections, yields and alerts. docs/internals/rules.md has all rules.
 //
 // The view is a state machine that only records can change. Even its own
 // decisions take effect by going through the journal:
@@ -32,7 +32,7 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Verdict is the result of applying a record. docs/decisions.md describes all
+// Verdict is the result of applying a record. docs/internals/rules.md describes all
 // verdicts.
 type Verdict string
 

@@ -35,5 +35,5 @@
 // guarded object needs no create, and update only with onErase: reelect. An
 // observed one needs neither.
 //
-// The layouts are described in docs/backends.md.
+// The layouts are described in docs/reference/targets.md.
 package k8s

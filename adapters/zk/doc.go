@@ -13,5 +13,5 @@
 // It never writes a znode of a live election: neither the nodes of real latches
 // nor those that a live Flink publishes.
 //
-// The layouts are described in docs/backends.md.
+// The layouts are described in docs/reference/targets.md.
 package zk

@@ -64,7 +64,7 @@ func (e *exportCommand) runFromData(ctx context.Context) error {
 		return nil
 	}
 	return negativeAnswer(fmt.Errorf(
-		"%s of %d can't be read, and the export has a note in place of each; see docs/backup.md",
+		"%s of %d can't be read, and the export has a note in place of each; see docs/operations/backup.md",
 		plural(lost, "record"), files.Last()))
 }
 

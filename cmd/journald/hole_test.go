@@ -57,7 +57,7 @@ func TestServeWithFlippedBit(t *testing.T) {
 	require.Equal(t, exitUnreachable, code, out.String())
 	require.Regexp(t, `JournalHole: the journal has a hole: (\d+) to (\d+) are missing, the newest is \d+; don't go on from here`, out.String())
 	require.Contains(t, out.String(), "Restore a backup only if")
-	require.Contains(t, out.String(), "docs/backup.md has the next steps")
+	require.Contains(t, out.String(), "docs/operations/backup.md has the next steps")
 }
 
 // A damaged journal is exported without a server, and continues in a new data

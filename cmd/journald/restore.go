@@ -67,7 +67,7 @@ func (p *process) restore(ctx context.Context, effective *config.Effective, name
 	if !effective.Retention.IsOn() {
 		return usageError(errors.New("nothing was changed: a restore skips the epochs that may have been used, " +
 			"and the records before them stay in the archive for good; " +
-			"set archive.location and retention.keep (such as 720h) for all instances, as docs/backup.md describes"))
+			"set archive.location and retention.keep (such as 720h) for all instances, as docs/operations/backup.md describes"))
 	}
 	r.Announce = func(last uint64, at time.Time, wait time.Duration) {
 		fmt.Fprintf(p.err, "The backup ends with record %d of %s. Later records are lost.\n"+

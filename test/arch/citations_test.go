@@ -18,7 +18,7 @@ import (
 // lines of a comment.
 var citation = regexp.MustCompile(`(?i:\b(rule|invariant))\s+(?:(?://|#)\s*)?([A-Z][A-Za-z]+)\b`)
 
-// TestCitedRulesExist checks that docs/decisions.md has every rule and
+// TestCitedRulesExist checks that docs/internals/rules.md has every rule and
 // invariant that code, tests and scenarios cite, and that a test or scenario
 // cites each of them.
 func TestCitedRulesExist(t *testing.T) {
@@ -30,7 +30,7 @@ func TestCitedRulesExist(t *testing.T) {
 	for name, text := range sources(t, root) {
 		for _, c := range citation.FindAllStringSubmatch(text, -1) {
 			rule := strings.ToLower(c[1]) + " " + c[2]
-			require.Contains(t, documented, rule, "%s cites it, docs/decisions.md does not have it", name)
+			require.Contains(t, documented, rule, "%s cites it, docs/internals/rules.md does not have it", name)
 			if path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
 				tested[rule] = true
 			}
@@ -41,10 +41,10 @@ func TestCitedRulesExist(t *testing.T) {
 	}
 }
 
-// documentedRules returns the names in the tables of docs/decisions.md.
+// documentedRules returns the names in the tables of docs/internals/rules.md.
 func documentedRules(t *testing.T, root fs.FS) (rules []string) {
 	t.Helper()
-	text, err := fs.ReadFile(root, "docs/decisions.md")
+	text, err := fs.ReadFile(root, "docs/internals/rules.md")
 	require.NoError(t, err)
 	decisions, invariants, found := strings.Cut(string(text), "\n## Invariants\n")
 	require.True(t, found)

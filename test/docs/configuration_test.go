@@ -23,7 +23,7 @@ import (
 
 const keysIntroduction = `# Configuration keys
 
-[Configuration](../configuration.md) explains the file, variables and flags.
+[Configuration](../operations/configure.md) explains the file, variables and flags.
 A duration is written like 30s or 10m, and a size like 20GiB.
 `
 

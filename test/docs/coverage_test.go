@@ -18,13 +18,13 @@ import (
 func TestEachSectionHasATest(t *testing.T) {
 	var testsOf map[string]map[string][]string
 	require.NoError(t, yaml.UnmarshalStrict([]byte(readFiles(t, "testdata/sections.yaml")), &testsOf))
-	pages, err := filepath.Glob(root + "docs/*.md")
+	pages, err := filepath.Glob(root + "docs/*/*.md")
 	require.NoError(t, err)
-	guides, err := filepath.Glob(root + "docs/guides/*.md")
-	require.NoError(t, err)
+	// The examples of this page are recorded from a running server.
+	pages = slices.DeleteFunc(pages, func(file string) bool { return filepath.Base(file) == "http-routes.md" })
 
-	for _, file := range slices.Concat(pages, guides, []string{root + "README.md"}) {
-		name := filepath.Base(file)
+	for _, file := range append(pages, root+"README.md") {
+		name := strings.TrimPrefix(strings.TrimPrefix(file, root), "docs/")
 		listed := slices.Collect(maps.Keys(testsOf[name]))
 		require.ElementsMatch(t, sectionsWithCommands(readFiles(t, file)), listed, name)
 		for section, tests := range testsOf[name] {

@@ -23,14 +23,14 @@ func fill(s *docpage.Shell, thousands int) {
 	}
 }
 
-func TestService(t *testing.T) { newShell(t).Follow(page(t, "service", "Server", "HTTP", "Agent")) }
+func TestService(t *testing.T) { newShell(t).Follow(page(t, "guides/go-service", "Server", "HTTP", "Agent")) }
 
 func TestAudit(t *testing.T) {
 	s := newShell(t)
 	serve(s)
 	fill(s, 2)
 	follow(s, "kill %1", "journald serve &") // a stop makes a checkpoint
-	s.Follow(page(t, "audit"))
+	s.Follow(page(t, "guides/audit"))
 }
 
 // The test writes Patroni's keys. With make interop, test/integrations/observe runs the same
@@ -51,32 +51,32 @@ func TestPatroni(t *testing.T) {
 	s.Replace = []string{"http://etcd-1:2379", etcd.URL(), "history.json", "patroni-history.json"}
 	put("initialize", "1", 0)
 	promote("pg-1")
-	s.Follow(page(t, "patroni", "Observe the clusters"))
+	s.Follow(page(t, "guides/patroni", "Observe the clusters"))
 	etcd.Send(http.MethodPost, "/v3/lease/revoke", `{"ID": 1}`)
 	promote("pg-2")
-	s.Follow(page(t, "patroni", "After a failover", "Earlier failovers"))
+	s.Follow(page(t, "guides/patroni", "After a failover", "Earlier failovers"))
 }
 
 func TestSecurity(t *testing.T) {
 	s := newShell(t)
-	s.Follow(page(t, "security", "Start", "Roles"))
+	s.Follow(page(t, "operations/security", "Start", "Roles"))
 	_, err := s.Try("journald get leaders --server https://127.0.0.1:8086")
 	require.ErrorContains(t, err, "set its CA with --ca-file")
 
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
 		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
-	s.Follow(page(t, "security", "An agent", "Verified senders"))
+	s.Follow(page(t, "operations/security", "An agent", "Verified senders"))
 	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
 	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
 
-	s.Follow(page(t, "nats", "Servers of your own"))
+	s.Follow(page(t, "reference/nats", "Servers of your own"))
 	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
 }
 
 func TestTwoTeams(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
-	s.Follow(page(t, "security", "Two teams"))
+	s.Follow(page(t, "operations/security", "Two teams"))
 	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
 }
 
@@ -85,14 +85,14 @@ func TestBackup(t *testing.T) {
 	serve(s)
 	s.Env = append(s.Env, "JOURNALD_ARCHIVE_INTERVAL=200ms")
 	follow(s, "kill %1")
-	s.Follow(page(t, "backup", "Back up"))
+	s.Follow(page(t, "operations/backup", "Back up"))
 	s.Await("journald status", "Archive: …, 0s behind…")
-	s.Follow(page(t, "backup", "Rehearse a restore"))
+	s.Follow(page(t, "operations/backup", "Rehearse a restore"))
 	follow(s, "kill %2")
-	s.Follow(page(t, "backup", "Check the archive", "Restore a backup"))
+	s.Follow(page(t, "operations/backup", "Check the archive", "Restore a backup"))
 
 	follow(s, "kill %3")
 	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")
-	s.Follow(page(t, "backup", "Damaged files"))
+	s.Follow(page(t, "operations/backup", "Damaged files"))
 	s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
 }

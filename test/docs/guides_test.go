@@ -58,7 +58,7 @@ func TestReadme(t *testing.T) {
 	require.Contains(t, s.Run("journald demo druid"), "overlord-1 has led since")
 }
 
-func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "getting-started")) }
+func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "guides/getting-started")) }
 
 // A reader may start the server of a guide while make run is still running.
 func TestSecondServer(t *testing.T) {
@@ -74,13 +74,13 @@ func TestSecondServer(t *testing.T) {
 	s.Await("journald get leaders", "demo/web confirmed web-1 …")
 }
 
-func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "cluster")) }
+func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster")) }
 
 func TestOperations(t *testing.T) {
 	s := newShell(t)
 	s.Replace = longLease
-	s.Follow(page(t, "getting-started", "Start the server", "Start two candidates"))
-	s.Follow(page(t, "operations"))
+	s.Follow(page(t, "guides/getting-started", "Start the server", "Start two candidates"))
+	s.Follow(page(t, "operations/monitoring"))
 	s.Await("journald history demo/web", "… web-2 …")
 }
 
@@ -103,7 +103,7 @@ func TestHistory(t *testing.T) {
 	journald publish confirm flink-prod/restserver candidate=jm-2 session=S2 address=http://jm-2
 	journald export | gzip > journal.jsonl.gz`)
 	s.Replace = []string{"2026-08-01T03:00:00Z", began, "2026-08-01T03:12:00Z", now(), "2026-08-01T04:00:00Z", now()}
-	steps := page(t, "history")
+	steps := page(t, "guides/explain-a-failover")
 	for i := range steps {
 		if start, _, found := strings.Cut(steps[i].Text, " since "); found {
 			steps[i].Text = start + " …" // the sequences are examples
@@ -118,12 +118,12 @@ func TestFlink(t *testing.T) {
 	s := newShell(t)
 	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "[web]", "[restserver]", "web-", "jobmanager-"}
 	s.Replace = append(s.Replace, longLease...)
-	steps := page(t, "getting-started", "Start the server", "Start two candidates")
+	steps := page(t, "guides/getting-started", "Start the server", "Start two candidates")
 	for i := range steps {
 		steps[i].File = s.Expand(steps[i].File)
 	}
 	s.Follow(steps)
-	s.Follow(page(t, "flink", "Reports to journald"))
+	s.Follow(page(t, "guides/flink", "Reports to journald"))
 }
 
 func TestDruid(t *testing.T) {
@@ -131,20 +131,20 @@ func TestDruid(t *testing.T) {
 	s.Link(root + "deploy")
 	s.Replace = []string{"/var/lib/", "./"}
 	s.StandIns["journald serve"] = func(command string) { s.Start(command) }
-	s.Follow(page(t, "druid", "With journald"))
+	s.Follow(page(t, "guides/druid", "With journald"))
 	s.Await("journald get groups", "druid …")
 }
 
 func TestConfiguration(t *testing.T) {
 	s := newShell(t)
-	s.Follow(page(t, "configuration"))
+	s.Follow(page(t, "operations/configure"))
 	s.Await("journald get groups", "flink-prod …")
 }
 
 func TestElections(t *testing.T) {
 	s := newShell(t)
 	serve(s)
-	steps := page(t, "elections", "An agent beside a process")
+	steps := page(t, "guides/health-checks", "An agent beside a process")
 	s.Follow(steps[:1])
 	s.Replace = []string{"/var/druid", s.Dir}
 	s.Write("agent.yaml", s.Run("cat agent.yaml")) // with this test's disk and addresses
@@ -161,7 +161,7 @@ func TestExport(t *testing.T) {
 		"history.json", "patroni-history.json",
 		"2026-08-01T00:00:00Z", time.Now().UTC().Format(time.RFC3339Nano),
 	}
-	s.Follow(page(t, "export"))
+	s.Follow(page(t, "reference/export"))
 
 	require.Contains(t, s.Run("gunzip < july.jsonl.gz"), "http://web-1:8080")
 	require.NotContains(t, s.Run("cat for-auditors.jsonl"), "http://web-1:8080")
@@ -175,6 +175,6 @@ func TestScenarios(t *testing.T) {
 	serve(s)
 	s.Link(root + "scenarios")
 	s.Replace = []string{"GROUP", "demo"}
-	s.Follow(page(t, "scenarios"))
+	s.Follow(page(t, "reference/scenarios"))
 	require.Contains(t, s.Run("cat incident.yaml"), "http://web-1:8080")
 }

@@ -23,7 +23,7 @@ import (
 const httpIntroduction = `# HTTP operations
 
 Each operation, with a request and the answer of a real server. Long answers are
-cut. JOURNALD_SERVER is the server's URL. [HTTP API](../api.md) has the common
+cut. JOURNALD_SERVER is the server's URL. [HTTP API](http-conventions.md) has the common
 rules and the errors, and [openapi.json](../../server/assets/openapi.json) the
 schemas.
 `
@@ -70,7 +70,7 @@ func TestGeneratedHTTP(t *testing.T) {
 	}
 	require.Empty(t, examples, "these routes don't exist")
 	bodies := regexp.MustCompile("(?s)```text\n.*?```") // have times and random ids
-	docpage.CheckGeneratedFile(t, root+"docs/reference/http.md", b.String(), bodies)
+	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String(), bodies)
 }
 
 func (o operation) String() string {

@@ -5,5 +5,5 @@ import "testing"
 func TestTroubleshooting(t *testing.T) {
 	s := newShell(t)
 	serve(s)
-	s.Follow(page(t, "troubleshooting"))
+	s.Follow(page(t, "operations/troubleshooting"))
 }

@@ -26,7 +26,7 @@ func testJars(t *testing.T, s *docpage.Shell) {
 	s.Replace = append(s.Replace, " /opt/", " opt/")
 	s.StandIns["kubectl"] = func(string) {} // test/integrations/deploy runs it
 	for _, system := range []string{"flink", "druid"} {
-		s.Follow(docpage.Read(t, root+"docs/"+system+".md", "Install"))
+		s.Follow(docpage.Read(t, root+"docs/guides/"+system+".md", "Install"))
 		installed := s.Run("jar tf $(find opt/" + system + " -name '*.jar') | grep class$ | sort")
 		require.Equal(t, installed, s.Run("jar tf dist/journald-"+system+"-0.1.0.jar | grep class$ | sort"))
 	}

@@ -11,7 +11,7 @@ type Feature int
 // release state no version, so it may be 0.
 func (f Feature) In(rules int) bool { return rules >= int(f) }
 
-// The features. The names of rules are those of docs/decisions.md.
+// The features. The names of rules are those of docs/internals/rules.md.
 const (
 	GuardedSystems     Feature = 2 // their entries are never written, and their terms end when they stop
 	ObservedElections  Feature = 2 // an observer's leaders, locks, times and interruptions count

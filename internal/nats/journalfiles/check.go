@@ -150,7 +150,7 @@ func (f *Files) damageError(dataDir string, lost []Gap, copies []string) error {
 		fmt.Fprintf(&text, "\ndamaged files were copied to %s", strings.Join(copies, ", "))
 	}
 	fmt.Fprintf(&text, "\nwithout a backup, `journald export --data %s -f FILE` saves the readable records; "+
-		"docs/backup.md has the next steps", dataDir)
+		"docs/operations/backup.md has the next steps", dataDir)
 	return fmt.Errorf("%w: %s", journal.ErrHole, text.String())
 }
 

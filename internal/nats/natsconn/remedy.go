@@ -4,4 +4,4 @@ package natsconn
 // reader that notices them may have a good copy itself.
 const HoleRemedy = "don't go on from here, and delete nothing: in a cluster only one copy may be damaged, not always this one. " +
 	"An embedded member repairs its own when it is restarted. Restore a backup only if no copy is whole; " +
-	`see "Damaged files" in docs/backup.md`
+	`see "Damaged files" in docs/operations/backup.md`

@@ -13,7 +13,7 @@ import (
 // each run is a new incarnation that has to join and prove its health again.
 //
 // The methods in this file model the rules under "Candidates" in
-// docs/decisions.md. Those that apply an event return its verdict.
+// docs/internals/rules.md. Those that apply an event return its verdict.
 type candidate struct {
 	name                 string
 	incarnation          string

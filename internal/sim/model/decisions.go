@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Due returns every decision that the rules in docs/decisions.md call for at
+// Due returns every decision that the rules in docs/internals/rules.md call for at
 // the current time, as text such as "web: grant a" or "resume".
 //
 // journald makes one decision at a time, and the model doesn't predict their

@@ -1,5 +1,5 @@
 // Package model is a reference implementation of the rules in
-// docs/decisions.md. Tests feed it the same records as package view, and
+// docs/internals/rules.md. Tests feed it the same records as package view, and
 // compare the verdicts, the state and the decisions of the two.
 //
 // It was written from the documents, not from package view, so that the two are

@@ -11,7 +11,7 @@ import (
 )
 
 // This file models the life of a term, one candidate's period as leader, as
-// docs/decisions.md specifies it. A grant opens the term, the leader confirms
+// docs/internals/rules.md specifies it. A grant opens the term, the leader confirms
 // its address and later releases its work, and a revoke ends the term. Events
 // name their term by its session. The methods that apply one return its
 // verdict.

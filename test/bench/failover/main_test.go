@@ -1,7 +1,7 @@
 //go:build servers
 
 // Package failover_test measures the program journald with many components: failovers beside
-// etcd's concurrency.Election, takeovers, starts, and their cost. docs/benchmarks.md has the results.
+// etcd's concurrency.Election, takeovers, starts, and their cost. docs/reference/benchmarks.md has the results.
 package failover_test
 
 import (

@@ -4,7 +4,7 @@ ServerTLS.Key: PEM file with its key.
 TLS.CA: PEM file with the authorities for the servers' certificates.
 TLS.Cert: PEM file with a client certificate.
 TLS.Key: PEM file with its key.
-Rule.Role: One of the [roles](../security.md#roles).
+Rule.Role: One of the [roles](../operations/security.md#roles).
 Rule.Groups: "Groups of the rule. A name may end with `*`. Default: all."
 Rule.Components: Components of the rule, in the same form.
 Log.Format: "`text` or `json`."
@@ -26,7 +26,7 @@ ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
 ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
-Services.Enabled: Let [Services follow a leader](../leader-service.md).
+Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
 ServicesRule.Namespace: A namespace whose Services may follow further groups.
 ServicesRule.Groups: These groups. A name may end with `*`.
@@ -43,11 +43,11 @@ Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: A silent leader may `hold` its term, or must `yield`.
 Lease.RenewEvery: Time between two heartbeats. In a managed group a leader renews after 0.6 of it, and a standby after 1.5.
 Group.Name: Name of the group.
-Target.Kind: One of the [kinds](../backends.md), such as `k8s/lease`.
+Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
 Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.
 Target.Path: Path in ZooKeeper. It may contain `{component}`.
 KubernetesAuth.Verify: By a TokenReview (`review`), or with the cluster's public `keys`.
 Limit.To: Names of identities, as in a rule.
-Approvals.Orders: Kinds of orders that need an [approval](../security.md#approvals), or `forced-transfer`.
+Approvals.Orders: Kinds of orders that need an [approval](../operations/security.md#approvals), or `forced-transfer`.

@@ -6,51 +6,51 @@ README.md:
   See a stale event lose: [test/docs.TestReadmeDemo]
   See a failover: [test/docs.TestReadme]
   See every election of a Kubernetes cluster: [test/integrations/deploy.TestReadme, test/release/cluster.TestCluster]
-api.md:
+reference/http-conventions.md:
   Events: [test/integrations/javaclient.TestExamples]
   Orders: [test/integrations/javaclient.TestExamples]
-audit.md:
+guides/audit.md:
   Audit: [test/docs.TestAudit]
-backends.md:
+reference/targets.md:
   NATS key-value bucket: [test/integrations/observe.TestNATSCommand]
-backup.md:
+operations/backup.md:
   Back up: [test/docs.TestBackup]
   Rehearse a restore: [test/docs.TestBackup]
   Check the archive: [test/docs.TestBackup]
   Restore a backup: [test/docs.TestBackup]
   Damaged files: [test/docs.TestBackup]
-clients.md:
+reference/clients.md:
   Events: [test/integrations/javaclient.TestExamples]
   Verdicts: [test/integrations/javaclient.TestExamples]
   Heartbeats: [test/integrations/javaclient.TestExamples]
   Following a leader: [test/integrations/javaclient.TestExamples]
   Over NATS: [test/integrations/observe.TestNATSCommand]
-cluster.md:
+operations/cluster.md:
   Start: [test/docs.TestCluster]
   Lose one: [test/docs.TestCluster]
-configuration.md:
+operations/configure.md:
   Configuration: [test/docs.TestConfiguration]
-druid.md:
+guides/druid.md:
   Install: [test/release.testJars, test/integrations/deploy.TestPluginGuides]
   See that it is active: [test/integrations/druidha.testGuide]
   With journald: [test/docs.TestDruid]
-elections.md:
+guides/health-checks.md:
   An agent beside a process: [test/docs.TestElections]
-export.md:
+reference/export.md:
   Export and import: [test/docs.TestExport]
   Logs of other systems: [test/docs.TestExport]
-fencing.md:
+guides/fencing.md:
   Fence each transaction: [test/docs.TestFencing]
   After a restore: [test/docs.TestFencing]
-flink.md:
+guides/flink.md:
   Install: [test/release.testJars, test/integrations/deploy.TestPluginGuides]
   Reports to journald: [test/docs.TestFlink, test/integrations/flinkha.TestTable]
-getting-started.md:
+guides/getting-started.md:
   Start the server: [test/docs.TestGettingStarted]
   Start two candidates: [test/docs.TestGettingStarted]
   Kill the leader: [test/docs.TestGettingStarted]
   Clean up: [test/docs.TestGettingStarted]
-history.md:
+guides/explain-a-failover.md:
   History: [test/docs.TestHistory]
   What happened: [test/docs.TestHistory]
   Availability: [test/docs.TestHistory]
@@ -58,69 +58,69 @@ history.md:
   Why: [test/docs.TestHistory]
   Another policy: [test/docs.TestHistory]
   Incidents as scenarios: [test/docs.TestHistory]
-install.md:
+operations/install.md:
   Archive: [test/release.TestRelease]
   Debian and Ubuntu: [test/release.TestRelease]
   Fedora and RHEL: [test/release.TestRelease]
   Image: [test/release.TestRelease]
   From a git URL: [test/release.TestRelease]
-kubernetes.md:
+operations/deploy-on-kubernetes.md:
   One manifest: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
   Kustomize: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
   Helm: [test/integrations/deploy.TestHelm, test/release/cluster.TestCluster]
   TLS and identities: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
   A port-forward with TLS: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
-nats.md:
+reference/nats.md:
   Servers of your own: [test/docs.TestSecurity]
-notifications.md:
+operations/notifications.md:
   Notifications: [test/docs.TestNotifications]
-observe.md:
+guides/observe.md:
   Observed elections: [test/integrations/deploy.TestObserveGuide]
   Kubernetes: [test/integrations/deploy.TestObserveGuide]
-leader-service.md:
+guides/route-to-the-leader.md:
   Turn it on: [test/release/cluster.TestCluster]
   Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
-operator.md:
+guides/kubernetes-controller.md:
   controller-runtime: [test/load/operator.TestModuleRaisesNoVersion]
   With journald: [test/load/operator.TestOrdersAndChecks]
-operations.md:
+operations/monitoring.md:
   Move leadership: [test/docs.TestOperations]
   Retire a candidate or a component: [test/docs.TestOperations]
   Scripts: [test/docs.TestOperations]
   Monitoring: [test/docs.TestOperations]
-patroni.md:
+guides/patroni.md:
   Observe the clusters: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
   After a failover: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
   Earlier failovers: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
-releasing.md:
+internals/releasing.md:
   Build: [test/release.TestRelease]
-run.md:
+guides/run-a-program.md:
   Start: [test/faults/run.TestGuide]
   From cron: [test/faults/run.TestGuide]
   Health checks: [test/faults/run.TestGuide]
   A sidecar: [test/faults/run.TestGuide]
   In a pod: [test/faults/run.TestGuide]
-maintenance.md:
+operations/maintenance.md:
   Drain: [test/faults/run.TestGuide]
   Schedule a transfer: [test/faults/run.TestGuide]
-scenarios.md:
+reference/scenarios.md:
   Scenarios: [test/docs.TestScenarios]
-security.md:
+operations/security.md:
   Start: [test/docs.TestSecurity]
   An agent: [test/docs.TestSecurity]
   Roles: [test/docs.TestSecurity]
   Two teams: [test/docs.TestTwoTeams]
   Verified senders: [test/docs.TestSecurity]
-service.md:
+guides/go-service.md:
   Server: [test/docs.TestService]
   Go: [test/release.testGitURL]
   HTTP: [test/docs.TestService]
   Agent: [test/docs.TestService]
-testing.md:
+internals/testing.md:
   Faults in a cluster: [test/chaos.TestLoss, test/chaos.TestEtcd]
-troubleshooting.md:
+operations/troubleshooting.md:
   Troubleshooting: [test/docs.TestTroubleshooting]
-walkthrough.md:
+guides/walkthrough.md:
   Start journald: [test/docs.TestWalkthrough]
   Publish a leader: [test/docs.TestWalkthrough]
   Send a stale event: [test/docs.TestWalkthrough]

@@ -11,7 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
-const guide = root + "docs/kubernetes.md"
+const guide = root + "docs/operations/deploy-on-kubernetes.md"
 
 func TestReadme(t *testing.T) {
 	c := newCluster(t)
@@ -56,7 +56,7 @@ func TestHelm(t *testing.T) {
 	c.Follow(docpage.Read(t, guide, "Helm"))
 	c.rollOut("journald", "journald")
 	c.Replace = []string{"[reports]", "[billing]"}
-	c.Follow(docpage.Read(t, root+"docs/service.md", "Agent"))
+	c.Follow(docpage.Read(t, root+"docs/guides/go-service.md", "Agent"))
 	c.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
 
@@ -93,7 +93,7 @@ func TestPluginGuides(t *testing.T) {
 	c.apply("default", "druid.yaml")
 	c.Run("mkdir -p java/druid/target && touch journald-flink.jar java/druid/target/journald-druid-0.1.0-SNAPSHOT.jar")
 	for _, page := range []string{"flink", "druid"} {
-		for _, step := range docpage.Read(t, root+"docs/"+page+".md", "Install") {
+		for _, step := range docpage.Read(t, root+"docs/guides/"+page+".md", "Install") {
 			if strings.HasPrefix(step.Command, "kubectl") {
 				c.Run(step.Command)
 			}
@@ -106,6 +106,6 @@ func TestPluginGuides(t *testing.T) {
 func TestObserveGuide(t *testing.T) {
 	c := newCluster(t)
 	c.apply("kube-system", "scheduler.yaml")
-	c.Follow(docpage.Read(t, root+"docs/observe.md"))
+	c.Follow(docpage.Read(t, root+"docs/guides/observe.md"))
 	c.Await("kubectl auth can-i watch leases --as system:serviceaccount:monitoring:journald", "yes")
 }

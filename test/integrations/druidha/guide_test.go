@@ -19,6 +19,6 @@ func testGuide(t *testing.T) {
 	n.awaitFit()
 	s := docpage.NewShell(t)
 	s.Replace = []string{"zkCli.sh", "/usr/share/zookeeper/bin/zkCli.sh -server " + c.zookeeper.Addr(0), "/druid", c.base}
-	step := docpage.Read(t, "../../../docs/druid.md", "See that it is active")[0]
+	step := docpage.Read(t, "../../../docs/guides/druid.md", "See that it is active")[0]
 	require.Contains(t, s.Run(step.Command), "["+url.QueryEscape(n.id())+"]")
 }

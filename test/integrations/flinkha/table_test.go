@@ -250,7 +250,7 @@ func transfer(t *testing.T) {
 	shell := docpage.NewShell(t, bin.Command(t.Context()).Path)
 	shell.Env = append(shell.Env, j.Environment()...)
 	shell.Replace = []string{"my-flink", p.id, "jobmanager-2", p.standby.name}
-	shell.Follow(docpage.Read(t, "../../../docs/benchmarks.md", "Reports to journald"))
+	shell.Follow(docpage.Read(t, "../../../docs/guides/flink.md", "Reports to journald"))
 	took := p.awaitFailover(requested)
 	t.Logf("FIGURE %s: the standby was shown after %s; absences: %v",
 		t.Name(), took, p.absences(requested, time.Now()))

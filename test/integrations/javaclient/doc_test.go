@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const clientsPage = "../../../docs/clients.md"
+const clientsPage = "../../../docs/reference/clients.md"
 
 // blocks returns the code blocks of a page in a language.
 func blocks(t *testing.T, page, language string) (all []string) {
@@ -33,7 +33,7 @@ func TestExamples(t *testing.T) {
 	t.Parallel()
 	_, err := exec.LookPath("curl")
 	require.NoError(t, err, "install it with `apt-get install -y --no-install-recommends curl`")
-	for _, page := range []string{clientsPage, "../../../docs/api.md"} {
+	for _, page := range []string{clientsPage, "../../../docs/reference/http-conventions.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) { runExamples(t, page) })
 	}
 }

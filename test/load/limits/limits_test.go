@@ -25,7 +25,7 @@ import (
 const (
 	maxMemory = 300e6 // bytes
 
-	// exampleLimits are those of docs/security.md.
+	// exampleLimits are those of docs/operations/security.md.
 	exampleLimits = `requests: 200, events: 1000, newComponents: 20, watchers: 100, bytes: 1MiB, readBytes: 4MiB`
 )
 

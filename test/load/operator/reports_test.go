@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	operatorGuide = root + "docs/operator.md"
+	operatorGuide = root + "docs/guides/kubernetes-controller.md"
 	quickPolicy   = "defaults: {policy: {flapping: 100, health: {period: 1s}, lease: {renewEvery: 1s}}}\n"
 )
 

@@ -1,6 +1,6 @@
 //go:build release
 
-// Package cluster_test follows docs/kubernetes.md on a cluster of three nodes,
+// Package cluster_test follows docs/operations/deploy-on-kubernetes.md on a cluster of three nodes,
 // with the image and the manifests of a release. `make test-cluster` runs it.
 package cluster_test
 
@@ -19,7 +19,7 @@ import (
 
 const (
 	root      = "../../../"
-	guide     = root + "docs/kubernetes.md"
+	guide     = root + "docs/operations/deploy-on-kubernetes.md"
 	scheduler = "kube-system/leases/kube-scheduler"
 )
 
@@ -56,7 +56,7 @@ func TestCluster(t *testing.T) {
 	s := newShell(t)
 	s.Run("bash test/release/cluster/testdata/cluster.sh")
 	s.StandIns["make image"] = func(string) {} // make has run it, with a network
-	s.Follow(docpage.Read(t, root+"docs/install.md", "Image"))
+	s.Follow(docpage.Read(t, root+"docs/operations/install.md", "Image"))
 	s.Run("kubectl apply -f test/integrations/deploy/testdata/monitoring.yaml")
 	s.Await("kubectl run client --image $IMAGE:0.1.0", "")
 

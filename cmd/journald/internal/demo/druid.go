@@ -87,7 +87,7 @@ func Druid(ctx context.Context, out io.Writer) (err error) {
 	if err := d.printExplanation(ctx, r, overlord); err != nil {
 		return err
 	}
-	d.printEnd("One extension makes the difference: docs/druid.md.")
+	d.printEnd("One extension makes the difference: docs/guides/druid.md.")
 	return nil
 }
 

@@ -100,7 +100,7 @@ func Flink(ctx context.Context, out io.Writer) (err error) {
 	if err := f.printExplanation(ctx, r, restserver); err != nil {
 		return err
 	}
-	f.printEnd("One jar in Flink's lib/ makes the difference: docs/flink.md.")
+	f.printEnd("One jar in Flink's lib/ makes the difference: docs/guides/flink.md.")
 	return nil
 }
 
