@@ -247,7 +247,7 @@ func TestDecodeTakesTimesWithAnOffset(t *testing.T) {
 func TestDecodeDataRefusesUnknownMembersOnRequest(t *testing.T) {
 	for _, c := range []struct{ kind, data, field, hint string }{
 		{"confirm", `{"session":"s","adress":"x"}`, "data.adress", `did you mean "address"?`},
-		{"confirm", `{"zzzzzzzz":1}`, "data.zzzzzzzz", "is not a member that is known here"},
+		{"confirm", `{"zzzzzzzz":1}`, "data.zzzzzzzz", "is an unknown field"},
 		{"grant", `{"session":"s","lock":{"kind":"zk","revison":1}}`, "data.lock.revison", `did you mean "revision"?`},
 		{"grant", `{"projecter":7}`, "data.projecter", `did you mean "projector"?`},
 		{"transfer", `{"acter":"a"}`, "data.acter", `did you mean "actor"?`},

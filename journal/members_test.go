@@ -239,7 +239,7 @@ func TestUnknownMembersAreKeptOrRefused(t *testing.T) {
 			written, err := json.Marshal(data)
 			require.NoError(t, err)
 			_, err = journal.DecodeData(kind, written, json.RejectUnknownMembers(true))
-			requireFieldError(t, err, p.path+".zzzzzzzzzzzzzzzz", "is not a member that is known here")
+			requireFieldError(t, err, p.path+".zzzzzzzzzzzzzzzz", "is an unknown field")
 			delete(object, "zzzzzzzzzzzzzzzz")
 		}
 	})

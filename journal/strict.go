@@ -58,7 +58,7 @@ func findUnknownInStruct(path string, v reflect.Value) error {
 		suggestion := nearest.Choice(name, nearest.Members(t))
 		return &FieldError{
 			Field:   joinPath(path, shorten(name)),
-			Problem: "is not a member that is known here" + suggestion,
+			Problem: "is an unknown field" + suggestion,
 		}
 	}
 

@@ -252,7 +252,7 @@ func decodeStrict(prefix string, text []byte, into any) error {
 		path := strings.TrimPrefix(prefix+dotted, ".")
 		if errors.Is(err, json.ErrUnknownName) {
 			name := semantic.JSONPointer.LastToken()
-			return fmt.Errorf("%s: is not a key that is known here%s",
+			return fmt.Errorf("%s: is an unknown key%s",
 				path, nearest.Hint(name, nearest.Members(semantic.GoType)))
 		}
 		return fmt.Errorf("%s: %w", path, err)

@@ -287,7 +287,7 @@ func TestStepsThatMakeNoSense(t *testing.T) {
 		"watch: {component: rest, target: xx, entry: null}":     "no target",
 		"redeliver: 9":                                          "from 1 to 2",
 		"projector: sleep":                                      "none of",
-		"projector: crash\n  - projector: crash":                "no instance acts",
+		"projector: crash\n  - projector: crash":                "no instance is active",
 		"expect: {verdickt: stale}":                             "verdickt",
 		"expect: {view: {rest: {fase: vacant}}}":                `did you mean "phase"?`,
 		"expect: {target: {cmm: {rest: absent}}}":               `did you mean "cm"?`,

@@ -437,7 +437,7 @@ func (w *world) controlInstance(action string) error {
 	switch action {
 	case "crash", "stall":
 		if active == nil {
-			return fmt.Errorf("%s: no instance acts", action)
+			return fmt.Errorf("%s: no instance is active", action)
 		}
 		if action == "stall" {
 			active.freezesNext = true

@@ -45,10 +45,10 @@ func newControl(tb testing.TB, rules ...access.Rule) (control *access.Control, t
 	return &access.Control{Authenticators: []access.Authenticator{file}, Rules: rules}, tokens
 }
 
-// documentedRights returns the table of routes in docs/operations/security.md.
+// documentedRights returns the table of routes in docs/reference/rights.md.
 func documentedRights(tb testing.TB) map[string]string {
 	tb.Helper()
-	text, err := os.ReadFile("../docs/operations/security.md")
+	text, err := os.ReadFile("../docs/reference/rights.md")
 	require.NoError(tb, err)
 	rights := map[string]string{}
 	for _, m := range regexp.MustCompile("(?m)^\\| `([A-Z]+ /[^`]*)` \\| (.*) \\|$").FindAllStringSubmatch(string(text), -1) {
@@ -58,7 +58,7 @@ func documentedRights(tb testing.TB) map[string]string {
 }
 
 // TestRightsOfEveryRoute sends a request to each route, with each role and
-// without credentials. The table in docs/operations/security.md has the expected rights.
+// without credentials. The table in docs/reference/rights.md has the expected rights.
 func TestRightsOfEveryRoute(t *testing.T) {
 	var rules []access.Rule
 	for _, role := range access.Roles() {

@@ -162,7 +162,7 @@ func (s *Server) newestCheckpoint(ctx context.Context) (*ledger.Signed, error) {
 // checkpoint.
 func notSealed(detail string) *api.Error {
 	problem := api.NewError(http.StatusNotFound, "not-sealed",
-		detail+"; the acting instance seals records within a minute")
+		detail+"; the active instance seals records within a minute")
 	problem.RetryAfter = maxSealDelay
 	return problem
 }

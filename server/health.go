@@ -276,7 +276,7 @@ func (s *Server) checkProjectorRole() readinessCheck {
 			name:       "projector",
 			isOptional: true,
 			detail: fmt.Sprintf(
-				"no instance acts, epoch %d: this one can't store its takeover; see its log",
+				"no instance is active, epoch %d: this one can't store its takeover; see its log",
 				status.Epoch),
 		}
 	}

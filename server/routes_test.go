@@ -318,7 +318,7 @@ func TestReadinessOfNearlyFullJournal(t *testing.T) {
 func TestReadinessWithoutActingInstance(t *testing.T) {
 	h := start(t, options{full: true})
 	h.awaitSample()
-	require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] projector: no instance acts, epoch 0: this one can't store")
+	require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] projector: no instance is active, epoch 0: this one can't store")
 }
 
 func TestMetrics(t *testing.T) {

@@ -554,7 +554,7 @@ func TestScenarios(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "bad.yaml"), []byte("name: bad\nstep: []\n"), 0o600))
 	r = call(t.Context(), "", nil, "test", dir)
 	require.Equal(t, exitUsage, r.code, "it does not keep the others from being run")
-	require.Contains(t, r.out, "ERROR "+filepath.Join(dir, "bad.yaml")+`: step: is not a key that is known here; did you mean "steps"?`)
+	require.Contains(t, r.out, "ERROR "+filepath.Join(dir, "bad.yaml")+`: step: is an unknown key; did you mean "steps"?`)
 	require.Contains(t, r.out, "ok    "+good)
 	require.Contains(t, r.err, "1 of 3 scenarios are invalid, and 1 failed")
 	for _, args := range [][]string{

@@ -17,11 +17,11 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// subjectRight is one subject of the table in docs/operations/security.md.
+// subjectRight is one subject of the table in docs/reference/rights.md.
 type subjectRight struct{ action, subject, roles string }
 
 func documentedSubjects(t *testing.T) (rights []subjectRight) {
-	text, err := os.ReadFile("../../docs/operations/security.md")
+	text, err := os.ReadFile("../../docs/reference/rights.md")
 	require.NoError(t, err)
 	const streams = ".{LEADERSHIP,KV_leaders,KV_alive,KV_seals,KV_journald-lease,OBJ_snapshots}`"
 	rows := regexp.MustCompile("(?m)^\\| (publish|subscribe) \\| `(.*)` \\| (.*) \\|$")

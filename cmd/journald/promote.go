@@ -22,9 +22,9 @@ func (p *process) newPromote() *cobra.Command {
 	var force bool
 	c := &cobra.Command{
 		Use:   "promote",
-		Short: "Let a passive copy act, or give a journal its archive back",
+		Short: "Make a passive copy active, or give a journal its archive back",
 		Long: "Declare that the journal of this data directory is the true one. A passive copy then\n" +
-			"begins to act, and the journal owns the archive of the configuration. Objects that\n" +
+			"becomes active, and the journal owns the archive of the configuration. Objects that\n" +
 			"another journal has written there are set aside, and none is deleted.\n\n" +
 			"Run it on the machine of one instance, with that instance's configuration. If the\n" +
 			"instance is stopped, the promotion takes effect at its next start.\n\n" +
@@ -71,7 +71,7 @@ func (p *process) promote(ctx context.Context, c *config.Config, force bool) err
 	}
 	for start := time.Now(); time.Since(start) < promotionWait && sleep.For(ctx, promotionWait/50); {
 		if !datadir.IsPromotionRequested(c.Data) {
-			fmt.Fprintln(p.err, "Promoted: this journal acts, and owns its archive.")
+			fmt.Fprintln(p.err, "Promoted: this journal is active, and owns its archive.")
 			return nil
 		}
 	}

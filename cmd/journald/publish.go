@@ -50,17 +50,17 @@ func newPublish(r *remote) *cobra.Command {
 			"their verdicts are known. " +
 			"The exit code is 5 if an event came too late, is pending or names an unknown session, and 1 if\n" +
 			"it is rejected: it is stored, and had no effect. The first such event decides.\n\n" +
-			"key=value sets a member of the event: " +
+			"key=value sets a field of the event: " +
 			"a number, true or false, a list (a,b,c) or text, as its type requires.\n" +
-			"key.sub=value sets a member of an object, and key:=JSON any value. " +
+			"key.sub=value sets a field of an object, and key:=JSON any value. " +
 			"With --file each line is an event: a\n" +
 			"CloudEvent, or the short form {\"kind\": ..., \"group\": ..., ...}. " +
 			"The file may also be a JSON array.\n\n" +
 			"Give a grant the revision of its lock, and in follows the previous session if\n" +
 			"you know it. By these journald tells a late grant from a new one.\n\n" +
 			"KIND is one of " + strings.Join(journal.PublicKinds(), ", ") +
-			". The error for an unknown member lists the\n" +
-			"members of the kind.\n" +
+			". The error for an unknown field lists the\n" +
+			"fields of the kind.\n" +
 			"Targets with the layout flink show only sessions that are UUIDs.",
 		Example: "  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
 			"      lock.kind=lease lock.revision=7 follows=S0\n" +
@@ -178,7 +178,7 @@ func (p *publishCommand) addDefaults(kind string, event map[string]any) {
 	}
 }
 
-// setMember sets a member from key=value, key.sub=value or key:=JSON.
+// setMember sets a field from key=value, key.sub=value or key:=JSON.
 func setMember(event map[string]any, pair string) error {
 	key, text, ok := strings.Cut(pair, "=")
 	if !ok || key == "" {

@@ -130,7 +130,7 @@ func memberListing(s *api.Status) *listing {
 			if m.Reachable {
 				return "reachable"
 			}
-			return "away"
+			return "unreachable"
 		}},
 		{header: "ROLE", cell: func(m *api.Member) string {
 			switch {
@@ -178,6 +178,9 @@ func streamListing(streams []api.Stream, all bool) *listing {
 			var copies []string
 			for _, c := range s.Copies {
 				text := c.Server + " " + c.State
+				if c.State == api.CopyAway {
+					text = c.Server + " unreachable"
+				}
 				if c.Lag != nil && *c.Lag > 0 {
 					text += fmt.Sprintf(" (lag %d)", *c.Lag)
 				}

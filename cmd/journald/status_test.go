@@ -48,15 +48,15 @@ func TestStatusTable(t *testing.T) {
 		Targets:   []api.TargetSummary{{Name: "zk", Kind: "zookeeper/flink", State: "failing", Groups: 2, Components: map[string]int{"failing": 1, "in-sync": 3}}},
 		Concerns:  []api.Concern{{Name: "members", Severity: api.Warning, Detail: "2 of 3 reachable"}},
 	}, func() (*findings.List, error) { return nil, io.EOF }))
-	require.Equal(t, `MEMBER  STATE      ROLE       VERSION    APPLIED
-a       reachable  standby    v2         7
-b       reachable  active     not known  not known
-c       away       not known  not known  not known
+	require.Equal(t, `MEMBER  STATE        ROLE       VERSION    APPLIED
+a       reachable    standby    v2         7
+b       reachable    active     not known  not known
+c       unreachable  not known  not known  not known
 
 STREAM      COPIES     SERVERS
-LEADERSHIP  2 of 3     a leader, b current, c away
+LEADERSHIP  2 of 3     a leader, b current, c unreachable
 KV_alive    not known  no leader answers
-KV_leaders  2 of 3     a leader, b behind (lag 4), c away
+KV_leaders  2 of 3     a leader, b behind (lag 4), c unreachable
 
 OBSERVER  STATE
 etcd      observing

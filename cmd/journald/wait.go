@@ -36,7 +36,7 @@ func newWait(r *remote) *cobra.Command {
 		Use:   "wait GROUP/COMPONENT",
 		Short: "Wait until a component has a leader, and print its name",
 		Long: "Wait until a component has a confirmed leader, and print its name. The command also waits\n" +
-			"for a component that does not exist yet, and for a server that is away.\n\n" +
+			"for a component that does not exist yet, and for a server that is down.\n\n" +
 			"After --timeout the exit code is 4, and the message says what was missing.",
 		Example: "  journald wait demo/web --for leader\n" +
 			"  journald wait demo/web --for leader=web-2 --timeout 5m",

@@ -76,7 +76,7 @@ func (o *Owner) admit(ctx context.Context, waitFor func(string)) error {
 	}
 	if hasMoved && original != "" {
 		o.passive.Store(&ErrPassive)
-		o.Logger.WarnContext(ctx, "starting as a passive copy; `journald promote` lets it act", "original", original)
+		o.Logger.WarnContext(ctx, "starting as a passive copy; `journald promote` makes it active", "original", original)
 		return o.beCopy(ctx, original)
 	}
 

@@ -178,7 +178,7 @@ func (b *Backup) checkReaders(ctx context.Context) error {
 		return fmt.Errorf("it waits for %s to run with retention.keep, and to read the same archive", strings.Join(names, " and "))
 	}
 	if names := b.opts.Absent(); len(names) > 0 {
-		return fmt.Errorf("it waits up to an hour for the candidate %s, which is away and may be a NATS client of an earlier release", names[0])
+		return fmt.Errorf("it waits up to an hour for the candidate %s, which is down and may be a NATS client of an earlier release", names[0])
 	}
 	groups, err := b.opts.Log.FoldedGroups(ctx)
 	if err == nil && len(groups) > 0 {

@@ -10,7 +10,7 @@ import (
 // is not known has no series.
 func statusMetrics() []stateMetric {
 	return []stateMetric{
-		stateGauge("member_reachable", "1 if this instance hears the member, 0 if it is away.",
+		stateGauge("member_reachable", "1 if this instance hears the member, 0 if it is unreachable.",
 			eachMember(func(m *api.Member, send sendSampleFunc) { send(boolToFloat(m.Reachable), m.Name) }),
 			"member"),
 		stateGauge("member_active", "1 if the member is known to be the active one, else 0.",
@@ -55,7 +55,7 @@ func statusMetrics() []stateMetric {
 					send(time.Duration(*a.Lag).Seconds())
 				}
 			}),
-		stateGauge("archive_failing", "1 if the archive is away or damaged, or retention can't cut, else 0.",
+		stateGauge("archive_failing", "1 if the archive is unreachable or damaged, or retention can't cut, else 0.",
 			func(s *scrape, send sendSampleFunc) {
 				if a := s.report.Archive; a != nil {
 					send(boolToFloat(a.Fault != ""))
@@ -71,7 +71,7 @@ func statusMetrics() []stateMetric {
 			eachStream(func(s *api.Stream, send sendSampleFunc) {
 				send(float64(max(s.Wanted, len(s.Copies))), s.Name)
 			}), "stream"),
-		stateGauge("copies_reachable", "Number of copies of the journal or bucket that are not away.",
+		stateGauge("copies_reachable", "Number of copies of the journal or bucket that are reachable.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) {
 				if len(s.Copies) > 0 {
 					send(float64(s.Reachable()), s.Name)

@@ -530,7 +530,7 @@ func (a *auditLog) noteOther(members map[string]jsontext.Value) {
 		return
 	}
 	names := slices.Sorted(maps.Keys(members))
-	a.otherEntry = "JSON objects with the members " + strings.Join(names[:min(len(names), 8)], ", ")
+	a.otherEntry = "JSON objects with the fields " + strings.Join(names[:min(len(names), 8)], ", ")
 	if members["protoPayload"] != nil {
 		a.otherEntry = "entries of Google Cloud Logging (GKE), which have another format"
 	}

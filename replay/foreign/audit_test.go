@@ -379,7 +379,7 @@ func TestPatroni(t *testing.T) {
 func TestInvalidPatroniHistory(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"a":1}`:                  "not what Patroni answers",
-		`[[1,2]]`:                  "entry 1: it has 2 members",
+		`[[1,2]]`:                  "entry 1: it has 2 fields",
 		`[["x",2,"r"]]`:            `entry 1: its timeline "x" is not valid`,
 		`[[1,2,"r","today","pg"]]`: `entry 1: its time "today" is not in RFC 3339 format`,
 	} {

@@ -199,7 +199,7 @@ func readTimelineChange(fields []jsontext.Value) (change timelineChange, err err
 		{"new leader", &change.leader},
 	}
 	if len(fields) < requiredColumns || len(fields) > len(columns) {
-		return change, fmt.Errorf("it has %d members; timeline, LSN and reason are wanted, "+
+		return change, fmt.Errorf("it has %d fields; timeline, LSN and reason are wanted, "+
 			"and time and new leader where they are known", len(fields))
 	}
 	for i, text := range fields {

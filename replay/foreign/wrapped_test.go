@@ -95,7 +95,7 @@ func TestOtherLogsAreNamed(t *testing.T) {
 		`{"protoPayload":{"methodName":"io.k8s.coordination.v1.leases.update"}}`: "entries of Google Cloud Logging (GKE)",
 		"name,leader\nsched,a\n": "text of another kind",
 		strings.Repeat(`{"a":`, 100) + quoted("audit.k8s.io") + strings.Repeat("}", 100): "wrapped more than 8 times",
-		`{"TimeGenerated":"x","AuditId":"y"}`:                                            "JSON objects with the members AuditId, TimeGenerated",
+		`{"TimeGenerated":"x","AuditId":"y"}`:                                            "JSON objects with the fields AuditId, TimeGenerated",
 		`{"apiVersion":"v1","kind":"List","items":[]}`:                                   `it is a "List" of "v1"`,
 		`{"log":` + quoted(`{"kind":"Event","apiVersion":"audit.k8s.io/v1"`) + `}`:       "it is not an audit event: it is incomplete; a truncated last entry",
 	} {

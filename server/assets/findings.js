@@ -40,7 +40,7 @@ export const states = {
   applied: { sign: "✓", tone: "good" },
   reachable: { sign: "●", tone: "good" },
   observing: { sign: "●", tone: "good" },
-  away: { sign: "✕", tone: "bad" },
+  unreachable: { sign: "✕", tone: "bad" },
   interrupted: { sign: "✕", tone: "bad" },
   fail: { sign: "✕", tone: "bad" },
   failing: { sign: "✕", tone: "bad" },

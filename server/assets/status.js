@@ -64,7 +64,7 @@ export class StatusView {
         fact("Room", s.size?.maxBytes ? `${bytes(Math.max(s.size.maxBytes - s.size.bytes, 0))} of ${bytes(s.size.maxBytes)}` : notKnown),
         fact("Leases", { true: "can be renewed", false: "can't be renewed" }[s.renewable] ?? notKnown))),
       card("Members", table(["Member", "State", "Role", "Version", "Applied"], s.members.map((m) => [
-        m.name, name(m.name), badge(m.reachable ? "reachable" : "away"), roleOf(m, s),
+        m.name, name(m.name), badge(m.reachable ? "reachable" : "unreachable"), roleOf(m, s),
         name(m.version ?? notKnown), m.applied ?? notKnown,
       ]))),
       card("Copies", table(["Stream", "Copies", "Servers"], s.streams.map(streamRow))),
@@ -96,7 +96,7 @@ function roleOf(m, status) {
 function streamRow({ name: stream, wanted, copies }) {
   if (!copies.length) return [stream, stream, notKnown, "no leader answers"];
   return [stream, stream, `${copies.filter((c) => c.state !== "away").length} of ${Math.max(wanted, copies.length)}`,
-    name(copies.map((c) => `${c.server} ${c.state}${c.lag ? ` (lag ${c.lag})` : ""}`).join(", "))];
+    name(copies.map((c) => `${c.server} ${c.state === "away" ? "unreachable" : c.state}${c.lag ? ` (lag ${c.lag})` : ""}`).join(", "))];
 }
 
 /** @param {number} n */

@@ -147,7 +147,7 @@ func (e *elections) withdrawWithoutMajority(ctx context.Context, groups map[stri
 	meta := groups[natsserver.MetaGroup]
 	hasMajority := e.peers.countHeard(meta.Peers) >= meta.Majority
 	if e.hadMajority && !hasMajority {
-		e.logger.WarnContext(ctx, "this member hears no majority of its cluster, and sends its NATS clients away")
+		e.logger.WarnContext(ctx, "this member hears no majority of its cluster, and disconnects its NATS clients")
 	}
 	e.hadMajority = hasMajority
 	if hasMajority {

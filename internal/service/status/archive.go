@@ -44,7 +44,7 @@ func (s *Sampler) reportArchive(r *Report) {
 	}
 	if r.Archive.Fault != "" {
 		c.Severity = api.Warning
-		c.Detail += "; nothing is cut until a fault is repaired, which `journald status` names"
+		c.Detail += "; backups or retention are failing, and `journald status` has the cause"
 	}
 	r.Checks = append(r.Checks, c)
 }

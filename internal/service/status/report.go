@@ -202,7 +202,7 @@ func (s *Sampler) checkCopies(r *Report) api.Concern {
 func (s *Sampler) faultOf(stream *api.Stream) string {
 	switch n := len(stream.Copies); {
 	case s.streams[stream.Name].hasFailedFor(s.opts.Grace):
-		return "no leader with a majority answers: bring back the servers that are away"
+		return "no leader with a majority answers: bring back the servers that are down"
 	case n == 0:
 		return ""
 	case n < stream.Wanted && s.opts.Replicas < stream.Wanted:

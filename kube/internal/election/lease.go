@@ -92,7 +92,7 @@ func (e *Elector) watch(ctx context.Context) {
 		w, err := e.leases.Watch(ctx, options)
 		if apierrors.IsForbidden(err) {
 			if !hasWarned {
-				e.config.Logger.Info("Hand-overs are slow without the right to watch the Lease", "error", err)
+				e.config.Logger.Info("Handovers are slow without the right to watch the Lease", "error", err)
 			}
 			hasWarned = true
 			sleep(ctx, e.config.LeaseDuration, nil)

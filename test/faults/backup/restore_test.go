@@ -390,7 +390,7 @@ func TestAbsentCandidateDelaysRetention(t *testing.T) {
 	require.Zero(t, s.awaitFault("for the candidate shop/old").Cut)
 	for _, m := range s.members {
 		s.awaitOutput("shop/old", "status", "--server", "http://"+m.http)
-		s.awaitOutput("nothing is cut", "check", "--server", "http://"+m.http)
+		s.awaitOutput("backups or retention are failing", "check", "--server", "http://"+m.http)
 	}
 	send(&journal.Leave{Candidate: "old", Incarnation: "1"})
 	s.awaitCut(1)

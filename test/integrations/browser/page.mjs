@@ -309,7 +309,7 @@ await step(page, "the status shows journald itself", async () => {
   status.members.push({ name: "lost", reachable: false, active: false });
   status.concerns.push({ name: "members", severity: "warning", detail: "1 of 2 reachable" });
   await page.route("**/v1/status", (route) => route.fulfill({ json: status }));
-  await has("away", region("Members"));
+  await has("unreachable", region("Members"));
   await has("1 of 2 reachable", region("Needs a look"));
   await page.route("**/v1/findings?*", (route) => route.fulfill({ status: 502 }));
   await link("Overview").click();

@@ -125,7 +125,7 @@ func (f *flinkIncident) winLock(ctx context.Context) error {
 // winLockAgain lets the JobManager win its lock again. Flink sees a renewal of
 // the lock before the components confirm.
 func (f *flinkIncident) winLockAgain(ctx context.Context) error {
-	f.printStep("The API server is away for a moment. %s loses the lock and wins it again.",
+	f.printStep("The API server is down for a moment. %s loses the lock and wins it again.",
 		jobManager)
 	f.withoutPlugin.endSession()
 	f.withPlugin.endSession()

@@ -122,7 +122,7 @@ groups:
           description: >-
             The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. Normally one follows
             within a minute of a new record. Until then a change of the new records would not be detected. The log of
-            the acting instance has the reason.
+            the active instance has the reason.
       - alert: RecordParked
         expr: 'max by (namespace, job, instance) (delta(journald_parked_records[1d])) > 0'
         labels: {severity: warning}
@@ -143,7 +143,7 @@ groups:
         annotations:
           summary: "The targets fall behind the journal"
           description: >-
-            An instance has applied no record for 30 s although there are new ones, or no instance acts.
+            An instance has applied no record for 30 s although there are new ones, or no instance is active.
             `/readyz?verbose` of each instance has the reason. An installation that is no longer scraped raises this
             alert for a day, and for good if it was the only one.
       - alert: YieldBlocked
@@ -207,7 +207,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "The member {{ $labels.member }} is away"
+          summary: "The member {{ $labels.member }} is unreachable"
           description: >-
             At least one instance does not hear it, so the next failure may cost the majority. Start it again, or repair
             the network. If its machine is lost, take it out with `journald member remove {{ $labels.member }}` and
@@ -219,7 +219,7 @@ groups:
         annotations:
           summary: "{{ $labels.stream }} has fewer copies than it should"
           description: >-
-            A server with a copy is away, or the copy was never made. `journald status` lists the copies. Bring the
+            A server with a copy is unreachable, or the copy was never made. `journald status` lists the copies. Bring the
             server back, and in a cluster of three set nats.replicas to 3.
       - alert: CopyBehind
         expr: max by (namespace, job, stream, server) (journald_copy_lag) > 100
@@ -238,7 +238,7 @@ groups:
           summary: "No NATS server leads {{ $labels.stream }}"
           description: >-
             Nothing can be written to it until a majority of the servers with its copies run and reach each other.
-            `journald status` shows which members are away.
+            `journald status` shows which members are unreachable.
       - alert: LeasesNotRenewable
         expr: max by (namespace, job) (journald_leases_renewable) == 0
         labels: {severity: critical}
@@ -247,7 +247,7 @@ groups:
           description: >-
             No instance has been able to write a heartbeat for 20 s, which is longer than an election of NATS takes.
             The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
-            which members are away.
+            which members are unreachable.
       - alert: NotObserved
         expr: max by (namespace, job, observer) (journald_observer_blind) > 0
         for: 1m
@@ -282,15 +282,15 @@ groups:
         annotations:
           summary: "The archive lacks records that are older than a minute"
           description: >-
-            A restore would lose them. The store is away, full or slow: `journald status` has the cause.
+            A restore would lose them. The store is unreachable, full or slow: `journald status` has the cause.
       - alert: ArchiveFailing
         expr: max by (namespace, job) (journald_archive_failing) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The archive is away or damaged, or retention can't begin"
+          summary: "The archive is unreachable or damaged, or retention can't begin"
           description: >-
-            Nothing is cut meanwhile, so the live journal grows. `journald status` has the cause.
+            New records may have no backup, and retention frees no space. `journald status` has the cause.
       - alert: StandbyUnhealthy
         expr: >-
           max by (namespace, job, group, candidate) (journald_candidate_health) == 0
