@@ -6,13 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
-
-func TestReadmeDemo(t *testing.T) {
-	newShell(t).Follow(docpage.Read(t, root+"README.md", "See a stale event lose"))
-}
 
 func TestWalkthroughQuotesThePublisher(t *testing.T) {
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -23,7 +23,12 @@ func fill(s *docpage.Shell, thousands int) {
 	}
 }
 
-func TestService(t *testing.T) { newShell(t).Follow(page(t, "guides/go-service", "Server", "HTTP", "Agent")) }
+func TestZooKeeper(t *testing.T) {
+	s := newShell(t)
+	s.Env = append(s.Env, "PATH="+s.Run(`printf %s "$PATH"`)+":/usr/share/zookeeper/bin")
+	s.Replace = []string{s.Expand("127.0.0.1:2181"), testenv.ZooKeeper(t).Addr(0)}
+	s.Follow(page(t, "guides/publish-to-zookeeper"))
+}
 
 func TestAudit(t *testing.T) {
 	s := newShell(t)
@@ -65,7 +70,8 @@ func TestSecurity(t *testing.T) {
 
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
 		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
-	s.Follow(page(t, "operations/security", "An agent", "Verified senders"))
+	s.Follow(page(t, "operations/security", "An agent"))
+	s.Follow(page(t, "reference/access-control", "Verified senders"))
 	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
 	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
 
@@ -76,7 +82,7 @@ func TestSecurity(t *testing.T) {
 func TestTwoTeams(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
-	s.Follow(page(t, "operations/security", "Two teams"))
+	s.Follow(page(t, "reference/access-control", "Two teams"))
 	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
 }
 
@@ -89,7 +95,8 @@ func TestBackup(t *testing.T) {
 	s.Await("journald status", "Archive: …, 0s behind…")
 	s.Follow(page(t, "operations/backup", "Rehearse a restore"))
 	follow(s, "kill %2")
-	s.Follow(page(t, "operations/backup", "Check the archive", "Restore a backup"))
+	s.Follow(page(t, "reference/archive", "Check the archive"))
+	s.Follow(page(t, "operations/backup", "Restore a backup"))
 
 	follow(s, "kill %3")
 	s.Write("journald.yaml", "groups: [{name: shop, policy: {election: managed}}]")

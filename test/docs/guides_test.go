@@ -19,7 +19,7 @@ const root = "../../"
 var program journald.Program
 
 // longLease keeps a leader of getting-started.md in place on a busy machine.
-var longLease = []string{"duration: 6s", "duration: 2m"}
+const longLease = "JOURNALD_DEFAULTS_POLICY_LEASE_DURATION=2m"
 
 func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
 
@@ -51,9 +51,9 @@ func serve(s *docpage.Shell) {
 		"journald publish confirm demo/web candidate=web-1 session=S1 address=http://web-1:8080")
 }
 
-func TestReadme(t *testing.T) {
+func TestDemos(t *testing.T) {
 	s := newShell(t)
-	s.Follow(docpage.Read(t, root+"README.md", "See a failover"))
+	s.Follow(page(t, "reference/command-line", "Demos"))
 	require.Contains(t, s.Run("journald demo flink"), "jm-1 has led since")
 	require.Contains(t, s.Run("journald demo druid"), "overlord-1 has led since")
 }
@@ -78,10 +78,21 @@ func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster"
 
 func TestOperations(t *testing.T) {
 	s := newShell(t)
-	s.Replace = longLease
+	s.Env = append(s.Env, longLease)
 	s.Follow(page(t, "guides/getting-started", "Start the server", "Start two candidates"))
 	s.Follow(page(t, "operations/monitoring"))
-	s.Await("journald history demo/web", "… web-2 …")
+	s.Follow(page(t, "operations/maintenance", "Move leadership"))
+	s.Follow(page(t, "reference/command-line", "Scripts"))
+	s.Follow(page(t, "operations/maintenance",
+		"Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a candidate or a component"))
+	s.Await("cat work.log", "web-1 …\nweb-2 …\nweb-3 …")
+}
+
+func TestCronJob(t *testing.T) {
+	s := newShell(t)
+	s.Follow(page(t, "guides/run-a-cron-job"))
+	require.NotContains(t, s.Run("journald history shop/backup"), "cron-2")
+	require.Equal(t, "again\n", s.Run("journald run shop/backup --name cron-2 --wait 1m -- echo again"))
 }
 
 func TestHistory(t *testing.T) {
@@ -110,19 +121,17 @@ func TestHistory(t *testing.T) {
 		}
 	}
 	s.Follow(steps)
+	s.Follow(page(t, "reference/history"))
+	s.Await("journald replay --file journal.jsonl.gz --summary", "flink-prod/restserver…")
 }
 
-// Agents stand in for the JobManagers. With make interop, test/integrations/flinkha runs the
+// Two scripts stand in for the JobManagers. With make interop, test/integrations/flinkha runs the
 // same commands beside Flink itself.
 func TestFlink(t *testing.T) {
 	s := newShell(t)
-	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "[web]", "[restserver]", "web-", "jobmanager-"}
-	s.Replace = append(s.Replace, longLease...)
-	steps := page(t, "guides/getting-started", "Start the server", "Start two candidates")
-	for i := range steps {
-		steps[i].File = s.Expand(steps[i].File)
-	}
-	s.Follow(steps)
+	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "web-", "jobmanager-"}
+	s.Env = append(s.Env, longLease)
+	s.Follow(page(t, "guides/getting-started", "Start the server", "Start two candidates"))
 	s.Follow(page(t, "guides/flink", "Reports to journald"))
 }
 
@@ -141,10 +150,10 @@ func TestConfiguration(t *testing.T) {
 	s.Await("journald get groups", "flink-prod …")
 }
 
-func TestElections(t *testing.T) {
+func TestAgent(t *testing.T) {
 	s := newShell(t)
-	serve(s)
-	steps := page(t, "guides/health-checks", "An agent beside a process")
+	s.Follow(page(t, "guides/agent", "Start the server", "Start an agent"))
+	steps := page(t, "guides/agent", "A program with its own election")
 	s.Follow(steps[:1])
 	s.Replace = []string{"/var/druid", s.Dir}
 	s.Write("agent.yaml", s.Run("cat agent.yaml")) // with this test's disk and addresses

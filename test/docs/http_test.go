@@ -20,10 +20,10 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
-const httpIntroduction = `# HTTP operations
+const httpIntroduction = `# HTTP routes
 
 Each operation, with a request and the answer of a real server. Long answers are
-cut. JOURNALD_SERVER is the server's URL. [HTTP API](http-conventions.md) has the common
+cut. JOURNALD_SERVER is the server's URL. [HTTP conventions](http-conventions.md) has the common
 rules and the errors, and [openapi.json](../../server/assets/openapi.json) the
 schemas.
 `

@@ -7,7 +7,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
-// The incident at the top of the README gives the same words, apart from its
+// The incident in the README gives the same words, apart from its
 // times and the line breaks that depend on them.
 func TestReadmeIncident(t *testing.T) {
 	s := newShell(t)
@@ -25,7 +25,7 @@ func TestReadmeIncident(t *testing.T) {
 	journald publish grant demo/web candidate=web-2 session=S2
 	journald publish confirm demo/web candidate=web-2 session=S2 address=http://web-2:8080`)
 
-	why := docpage.Read(t, root+"README.md")[0]
+	why := docpage.Read(t, root+"README.md", "What it prevents")[0]
 	varying := regexp.MustCompile(`\d\d:\d\d:\d\d UTC(, .* ago)?|\d+ ms|\n`)
 	s.Await(why.Command+` | tr '\n' ' '`, varying.ReplaceAllString(why.Text, "…"))
 }

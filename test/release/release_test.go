@@ -39,7 +39,7 @@ func newShell(t *testing.T, programs ...string) *docpage.Shell {
 		"GOFLAGS=-trimpath -modcacherw", // so that all builds share their packages
 		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "+os.Getenv("MAVEN_OPTS"),
 		"MAKEFLAGS=", "IMAGE=team/journald")
-	s.Replace = []string{"_amd64", "_" + runtime.GOARCH}
+	s.Replace = []string{"_amd64", "_" + runtime.GOARCH, "${VERSION}", "0.1.0"}
 	return s
 }
 
@@ -113,7 +113,7 @@ func testGitURL(t *testing.T, checkout string) {
 	// This v0.1.0 must not stay in the user's module cache.
 	s.Env = append(s.Env,
 		"GOPROXY="+s.Run(`printf file://%s/cache/download,%s "$GOMODCACHE" "$GOPROXY"`),
-		"GOMODCACHE="+t.TempDir(), "GOPRIVATE=", "REPOSITORY=file://"+checkout)
+		"GOMODCACHE="+t.TempDir(), "GOPRIVATE=", "REPOSITORY=file://"+checkout, "CLONE="+checkout)
 	s.Follow(docpage.Read(t, install, "From a git URL"))
 	require.Regexp(t, `journald v0\.1\.0\s`, s.Run("bin/journald version"))
 	s.Follow(docpage.Read(t, root+"docs/guides/go-service.md", "Server", "Go"))

@@ -34,8 +34,8 @@ Policy.Election: Another system elects (`external`), or journald does (`managed`
 Policy.Authority: Targets follow the `journal`, or the journal follows the `backend`.
 Policy.OnRevoke: "`retain` or `clear` the address at a revoke."
 Policy.Flapping: More terms within `health.window` raise LeaderFlapping.
-Policy.OnErase: "`alert` or `reelect` if a guarded system erases its leader, or a map of them by component. The default is `alert`, which is stored under its former name `restore`."
-Health.Period: Has no effect. Each check has its own period, in the agent's file or in the candidate's code.
+Policy.OnErase: "`alert` or `reelect` if a guarded system erases its leader, or a map of them by component. The default, `restore`, is another name for `alert`."
+Health.Period: Ignored, and accepted only so that existing files stay valid. Each check has its own period, in the agent's file or in the candidate's code.
 Policy.Handover: A leader that must yield gets an `order` (default), or also loses its Kubernetes `lock`.
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: Limit of a component's yields for health reasons within `window`.
@@ -51,3 +51,4 @@ Target.Path: Path in ZooKeeper. It may contain `{component}`.
 KubernetesAuth.Verify: By a TokenReview (`review`), or with the cluster's public `keys`.
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: Kinds of orders that need an [approval](../operations/security.md#approvals), or `forced-transfer`.
+Archive.Region: The bucket's region.

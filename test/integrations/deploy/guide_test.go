@@ -13,13 +13,6 @@ import (
 
 const guide = root + "docs/operations/deploy-on-kubernetes.md"
 
-func TestReadme(t *testing.T) {
-	c := newCluster(t)
-	c.apply("kube-system", "scheduler.yaml")
-	c.Follow(docpage.Read(t, root+"README.md", "See every election of a Kubernetes cluster"))
-	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 has led since …")
-}
-
 func (c *cluster) defineMonitoring() {
 	c.apply("default", "monitoring.yaml")
 	c.Await("kubectl get servicemonitors,prometheusrules", "")
@@ -56,7 +49,7 @@ func TestHelm(t *testing.T) {
 	c.Follow(docpage.Read(t, guide, "Helm"))
 	c.rollOut("journald", "journald")
 	c.Replace = []string{"[reports]", "[billing]"}
-	c.Follow(docpage.Read(t, root+"docs/guides/go-service.md", "Agent"))
+	c.Follow(docpage.Read(t, root+"docs/guides/agent.md", "Start an agent"))
 	c.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
 
@@ -107,5 +100,6 @@ func TestObserveGuide(t *testing.T) {
 	c := newCluster(t)
 	c.apply("kube-system", "scheduler.yaml")
 	c.Follow(docpage.Read(t, root+"docs/guides/observe.md"))
+	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 has led since …")
 	c.Await("kubectl auth can-i watch leases --as system:serviceaccount:monitoring:journald", "yes")
 }

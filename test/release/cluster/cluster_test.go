@@ -55,12 +55,13 @@ func logState(t *testing.T) {
 func TestCluster(t *testing.T) {
 	s := newShell(t)
 	s.Run("bash test/release/cluster/testdata/cluster.sh")
+	s.Env = append(s.Env, "VERSION=0.1.0")
 	s.StandIns["make image"] = func(string) {} // make has run it, with a network
 	s.Follow(docpage.Read(t, root+"docs/operations/install.md", "Image"))
 	s.Run("kubectl apply -f test/integrations/deploy/testdata/monitoring.yaml")
 	s.Await("kubectl run client --image $IMAGE:0.1.0", "")
 
-	t.Run("readme", testReadme)
+	t.Run("observer", testObserver)
 	t.Run("one replica", testOneReplica)
 	t.Run("three replicas", testThreeReplicas)
 	t.Run("service", testService)
@@ -71,9 +72,9 @@ func TestCluster(t *testing.T) {
 	t.Run("causes", testCauses)
 }
 
-func testReadme(t *testing.T) {
+func testObserver(t *testing.T) {
 	s := newShell(t)
-	s.Follow(docpage.Read(t, root+"README.md", "See every election of a Kubernetes cluster"))
+	s.Follow(docpage.Read(t, root+"docs/guides/observe.md", "Kubernetes"))
 	require.Equal(t, "kube-system/leases/kube-controller-manager\n"+scheduler+"\n",
 		s.Run(`journald get leaders | awk 'NR > 1 {print $1}'`), "heartbeats of nodes are no elections")
 
