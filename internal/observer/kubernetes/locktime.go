@@ -91,7 +91,11 @@ func (l *lock) renewalBeforeLateRelease(next *lockrecord.Record, written time.Ti
 	if next.Holder != "" || !l.isHeld() || !l.isStamped || l.patroni != nil || l.interval <= 0 {
 		return time.Time{}
 	}
-	if written.Sub(l.renewedAt) <= l.interval+promptWithin {
+	interval := l.interval
+	if l.pace <= l.record.Duration { // a renewal that was dated by its stamp makes the measured interval too short
+		interval = max(interval, l.pace)
+	}
+	if written.Sub(l.renewedAt) <= interval+promptWithin {
 		return time.Time{}
 	}
 	return l.renewedAt

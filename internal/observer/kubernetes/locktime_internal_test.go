@@ -1,0 +1,20 @@
+package kubernetes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/wire/lockrecord"
+)
+
+// After a restart, the renewal before the last one was dated 0.6 s too late, by its stamp.
+func TestReleaseAtTheHoldersPaceIsNotLate(t *testing.T) {
+	l := &lock{
+		record:    lockrecord.Record{Holder: "a", Duration: 15 * time.Second},
+		renewedAt: time.Now(), isStamped: true, interval: 1400 * time.Millisecond, pace: 2 * time.Second,
+	}
+	require.Zero(t, l.renewalBeforeLateRelease(&lockrecord.Record{}, l.renewedAt.Add(2*time.Second)))
+	require.Equal(t, l.renewedAt, l.renewalBeforeLateRelease(&lockrecord.Record{}, l.renewedAt.Add(3*time.Second)))
+}
