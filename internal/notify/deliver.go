@@ -21,14 +21,30 @@ const (
 // A misconfigured receiver rejects all, so they are given up only when it accepts a later one.
 type rejected struct {
 	first   notification
+	others  []notification // the next ones, up to maxPending
 	count   int
 	wait    time.Duration
 	retryAt time.Time
 }
 
-// isAboutContent reports whether the receiver may accept another message.
-func (r *refusal) isAboutContent() bool {
-	return r.status == http.StatusBadRequest || r.status == http.StatusRequestEntityTooLarge || r.status == http.StatusUnprocessableEntity
+// suspectAfter is the number of timeouts after which a failure that may be due to a message's content counts as such.
+const suspectAfter = 2
+
+// isAboutContent reports whether the receiver may accept another message. A handler that crashes on
+// one, or a firewall that blocks its text, looks like an outage until that has lasted.
+func isAboutContent(err error, hasLasted bool) bool {
+	refused, ok := errors.AsType[*refusal](err)
+	if !ok {
+		return hasLasted && errors.Is(err, errNoAnswer)
+	}
+	switch refused.status {
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return true
+	case http.StatusUnauthorized, http.StatusNotFound, http.StatusRequestTimeout, http.StatusTooManyRequests,
+		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return false
+	}
+	return hasLasted && refused.status > http.StatusBadRequest && refused.retryAfter == 0
 }
 
 type answerFunc func(ctx context.Context, part []notification, isAccepted bool) error
@@ -53,20 +69,36 @@ func (s *sender) deliver(ctx context.Context, message []notification, answered a
 }
 
 func (s *sender) noteAnswer(ctx context.Context, part []notification, isAccepted bool) error {
-	switch r, p := &s.rejected, &s.position; {
+	switch r := &s.rejected; {
 	case !isAccepted && r.count == 0:
 		*r = rejected{first: part[0], count: 1, wait: minRetryWait, retryAt: time.Now().Add(minRetryWait)}
 	case !isAccepted:
-		r.count++
-	case r.count > 0:
-		if err := s.retryRejected(ctx); err != nil { // it may have been repaired just now
-			return err
+		if r.count++; len(r.others) < maxPending {
+			r.others = append(r.others, part[0])
 		}
-		s.opts.Logger.ErrorContext(ctx, "notifications are skipped, since the receiver rejects them and accepts later ones",
-			"receiver", s.endpoint.Name, "count", r.count, "first", r.first.Sequence, "text", r.first.Text)
-		p.Skipped, p.SkippedAt = p.recentlySkipped()+r.count, time.Now().UTC()
-		*r = rejected{}
+	case r.count > 0:
+		return s.skipRejected(ctx)
 	}
+	return nil
+}
+
+// skipRejected tries each rejected notification once more, since the receiver may have been repaired just now.
+func (s *sender) skipRejected(ctx context.Context) error {
+	r, p := &s.rejected, &s.position
+	if err := s.retryRejected(ctx); err != nil {
+		return err
+	}
+	for i := range r.others {
+		if isAccepted, err := s.post(ctx, r.others[i:i+1]); err != nil {
+			return err
+		} else if isAccepted {
+			r.count--
+		}
+	}
+	s.opts.Logger.ErrorContext(ctx, "notifications are skipped, since the receiver rejects them and accepts later ones",
+		"receiver", s.endpoint.Name, "count", r.count, "first", r.first.Sequence, "text", r.first.Text)
+	p.Skipped, p.SkippedAt = p.recentlySkipped()+r.count, time.Now().UTC()
+	*r = rejected{}
 	return nil
 }
 
@@ -91,6 +123,7 @@ func (s *sender) retryRejected(ctx context.Context) error {
 // post repeats a message until the receiver accepts it or rejects its content. Any other
 // failure counts as temporary, since an operator can correct a URL or a token.
 func (s *sender) post(ctx context.Context, message []notification) (isAccepted bool, _ error) {
+	suspectAt := time.Now().Add(suspectAfter * time.Duration(s.opts.Settings.Timeout))
 	for wait := range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		err := s.endpoint.post(ctx, message)
 		if err == nil || ctx.Err() != nil {
@@ -101,10 +134,11 @@ func (s *sender) post(ctx context.Context, message []notification) (isAccepted b
 		}
 		s.position.Fault = err.Error()
 
-		var longer time.Duration
-		if refused, ok := errors.AsType[*refusal](err); ok && refused.isAboutContent() {
+		if isAboutContent(err, time.Now().After(suspectAt)) {
 			return false, nil
-		} else if ok {
+		}
+		var longer time.Duration
+		if refused, ok := errors.AsType[*refusal](err); ok {
 			longer = max(refused.retryAfter-wait, 0)
 		}
 		s.opts.Logger.WarnContext(ctx, "a notification was not delivered", "receiver", s.endpoint.Name, "error", err, "retryIn", wait+longer)

@@ -163,8 +163,10 @@ func (e endpoint) withoutAddress(err error) error {
 	if failed, ok := errors.AsType[*os.SyscallError](err); ok {
 		return failed // such as "connect: connection refused"
 	}
-	return errors.New("the connection ended without an answer in HTTP; check the URL's scheme and port, and tls")
+	return errNoAnswer
 }
+
+var errNoAnswer = errors.New("the connection ended without an answer in HTTP; check the URL's scheme and port, and tls")
 
 // refusal is an answer with a status other than 2xx.
 type refusal struct {

@@ -52,6 +52,33 @@ func TestRejectedNotificationBlocksNoLaterOne(t *testing.T) {
 	}
 }
 
+// The receiver crashes on one notification, and happens to be broken when the next one arrives.
+func TestCrashOnANotificationLosesNoOther(t *testing.T) {
+	t.Parallel()
+	hook := newReceiver(t, "hook", config.Webhook)
+	isRepaired := false
+	hook.answerBy(func(body []byte) int {
+		has := func(leader string) bool { return bytes.Contains(body, []byte(`"leader":"`+leader+`"`)) }
+		if has("web-1") || (has("web-2") && !isRepaired) {
+			return http.StatusInternalServerError
+		}
+		isRepaired = true
+		return http.StatusOK
+	})
+	c := settings(t, hook)
+	c.Notifications.Timeout = policy.Duration(300 * time.Millisecond)
+	i := start(t, c)
+	for _, name := range []string{"web-1", "web-2", "web-3"} {
+		i.elect("demo", name)
+	}
+	var got []string
+	for n := 0; !slices.Contains(got, "web-2"); n++ {
+		got = append(got, leaders(hook.await(n+1, http.StatusOK)[n].notifications(t))...)
+	}
+	require.Equal(t, []string{"web-3", "web-2"}, slices.Compact(got))
+	i.awaitText("/v1/findings", "skipped, since a receiver has rejected them: 1")
+}
+
 func TestAllClearNamesTheLeaderAndTheDowntime(t *testing.T) {
 	t.Parallel()
 	hook := newReceiver(t, "hook", config.Webhook)
