@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
@@ -38,11 +39,14 @@ type Records interface {
 	Read(ctx context.Context, from uint64, limit int) ([]journal.Record, error)
 }
 
-// Options configure a [Store]. All fields except Replicas and Older are required.
+// Options configure a [Store]. All fields except Replicas, Older and Identity are required.
 type Options struct {
 	Records  Records
 	Older    Older
 	Replicas int // should match the journal's replicas; defaults to 1
+
+	// Identity is the id and generation of the journal, which each new snapshot carries.
+	Identity string
 
 	// MaxBytes limits the total size of the snapshots. To stay below it,
 	// the store thins out the existing ones.
@@ -174,9 +178,6 @@ func (s *Store) loadNewest(
 
 		v, err := s.load(ctx, snapshot)
 		if err == nil {
-			err = s.checkJournal(ctx, snapshot)
-		}
-		if err == nil {
 			return v, nil
 		}
 		if ctx.Err() != nil || errors.Is(err, journal.ErrArchive) {
@@ -193,24 +194,34 @@ func (s *Store) loadNewest(
 }
 
 func (s *Store) load(ctx context.Context, snapshot Snapshot) (v *view.View, err error) {
+	var author identity.Journal
 	err = s.readObject(ctx, snapshot, func(stored []byte) error {
+		author = identity.OfSnapshot(stored)
 		v, err = snapshot.restore(stored)
 		return err
 	})
-	return v, err
+	if err != nil {
+		return nil, err
+	}
+	return v, s.checkJournal(ctx, snapshot, author)
 }
 
 var errOtherJournal = errors.New("the journal has another record at its sequence")
 
 // checkJournal returns an error if a snapshot does not belong to this journal,
 // or if the journal was restored from a backup that is older than the snapshot.
-func (s *Store) checkJournal(ctx context.Context, snapshot Snapshot) error {
-	if !snapshot.isOlder && s.isCut(snapshot.Sequence) {
+// One that another journal or generation has written must match a record of this one.
+func (s *Store) checkJournal(ctx context.Context, snapshot Snapshot, author identity.Journal) error {
+	isForeign := author != "" && s.opts.Identity != "" && string(author) != s.opts.Identity
+	if !isForeign && !snapshot.isOlder && s.isCut(snapshot.Sequence) {
 		return nil // a start must not need the archive
 	}
 	leaf, err := s.leafOf(ctx, snapshot.Sequence)
 	if err != nil {
 		return err
+	}
+	if isForeign && leaf != snapshot.leafHash {
+		return fmt.Errorf("it is of %s", author.Describe())
 	}
 	if hasRecord := leaf != ""; hasRecord && leaf != snapshot.leafHash {
 		return errOtherJournal
@@ -367,10 +378,12 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, bucket bucketState) 
 		return errStoreLost
 	}
 
+	data := identity.Journal(s.opts.Identity).Stamp(p.data)
+	p.Bytes = uint64(len(data))
 	if err := s.makeRoom(ctx, objects, p.Snapshot); err != nil {
 		return err
 	}
-	_, err = objects.Put(ctx, jetstream.ObjectMeta{Name: p.Name()}, bytes.NewReader(p.data))
+	_, err = objects.Put(ctx, jetstream.ObjectMeta{Name: p.Name()}, bytes.NewReader(data))
 	return err
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
@@ -83,6 +84,25 @@ func TestSnapshotsHaveTheirView(t *testing.T) {
 	w.applyUpTo(below, 300)
 	require.Equal(t, snapshotText(t, w.viewAt(300)), snapshotText(t, below), "same view as without a snapshot")
 	require.NotContains(t, w.logs.String(), "snapshot")
+}
+
+func TestSnapshotCarriesTheIdentityOfItsJournal(t *testing.T) {
+	w, shorter := newTestArchive(t), newTestArchive(t)
+	storeOf := func(of *testArchive, id identity.Journal) *archive.Store {
+		s, err := archive.New(w.log.JetStream(), archive.Options{Records: of.log, Identity: string(id), MaxBytes: 1 << 20, Logger: w.logger})
+		require.NoError(t, err)
+		return s
+	}
+	id := identity.New()
+	w.append(100)
+	w.store = storeOf(w, id)
+	w.saveAt(100)
+
+	w.store = storeOf(w, id.Restored())
+	require.EqualValues(t, 100, w.newestView().Sequence(), "the next generation has its record")
+	w.store = storeOf(shorter, identity.New())
+	require.Zero(t, w.newestView().Sequence())
+	require.Contains(t, w.logs.String(), id.Describe())
 }
 
 // A snapshot of another version of the view is skipped without a log message.

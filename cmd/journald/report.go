@@ -87,7 +87,8 @@ func (p *reportCommand) run(ctx context.Context, name string) error {
 	if !report.RequestedFrom.IsZero() {
 		return &exitError{code: exitUnknown, err: fmt.Errorf(
 			"this report lacks the time before %s, which the server's index does not hold; "+
-				"ask for that with --to, or use `journald replay --summary`", report.From.Format(time.RFC3339Nano))}
+				"unless the archive has lost those records, ask for it with --to, or use `journald replay --summary`",
+			report.From.Format(time.RFC3339Nano))}
 	}
 	return nil
 }

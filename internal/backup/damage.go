@@ -160,6 +160,6 @@ func (b *Backup) archiveView(ctx context.Context, v *view.View) error {
 		if err != nil {
 			return err
 		}
-		return b.opts.Archive.PutSnapshot(ctx, snapshot, content)
+		return b.opts.Archive.PutSnapshot(ctx, snapshot, b.opts.Owner.identity().Stamp(content))
 	})
 }

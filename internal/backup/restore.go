@@ -184,7 +184,7 @@ func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.
 
 	snapshot, content, err := archive.Pack(v, &records[len(records)-1])
 	if err == nil {
-		err = r.Archive.PutSnapshot(ctx, snapshot, content)
+		err = r.Archive.PutSnapshot(ctx, snapshot, r.identity().Stamp(content))
 	}
 	if err != nil {
 		return 0, err

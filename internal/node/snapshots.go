@@ -32,6 +32,7 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 	}
 	n.Archive, err = archive.New(n.Log.JetStream(), archive.Options{
 		Older:    older,
+		Identity: n.Log.Identity(),
 		Records:  n.Log,
 		Replicas: replicas,
 		Logger:   n.logger,
