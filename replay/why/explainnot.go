@@ -51,6 +51,11 @@ func (q *Inquiry) ExplainNot(v *view.View, candidate string, now time.Time) (*An
 		obstacles = obstacles[:min(len(obstacles), 1)]
 	}
 
+	// The lack of checks only keeps a candidate from replacing a leader that works.
+	if len(cand.Checks) == 0 && (len(obstacles) > 1 || b.component.Term == nil || b.hasStopped()) {
+		obstacles = slices.DeleteFunc(obstacles, func(o view.Obstacle) bool { return o.Name == "unknown" })
+	}
+
 	b.addFormerLeader(cand, obstacles)
 	for _, obstacle := range obstacles {
 		b.addObstacle(cand, obstacle)

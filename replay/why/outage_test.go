@@ -70,3 +70,13 @@ func TestDeadStandbyIsNotAble(t *testing.T) {
 		require.Contains(t, answer.Points[0].Says, want)
 	}
 }
+
+func TestLackOfChecksDoesNotHideTheCause(t *testing.T) {
+	records := scenariotest.Text(t, `name: x
+policy: {election: managed}
+steps:
+  - pause: {actor: bob, reason: upgrade}
+  - join: {candidate: a, incarnation: 1, components: [rest]}
+`)
+	require.Equal(t, "Only the pause keeps a from being elected.", explainFor(t, records, "rest", "a").Points[0].Says)
+}
