@@ -32,6 +32,8 @@ type Vacancy struct {
 	StoppedBy time.Time `json:"stoppedBy,omitzero"`
 	// NeededSince is the join of the first candidate after an orderly end.
 	NeededSince time.Time `json:"neededSince,omitzero"`
+	// IsCleared is set if the leader has lost its lock, and only the policy has removed its address.
+	IsCleared bool `json:"isCleared,omitzero"`
 }
 
 // TermNotes has the facts that few terms have.
@@ -335,7 +337,7 @@ func (g *Group) isWorking(t *Term) bool {
 }
 
 // needsLeader reports whether a component needs a leader: a candidate has
-// joined for it, clients still see its last leader, or an observer has found it.
+// joined for it, clients still see its last leader, that one has failed, or an observer has found it.
 func (c *Component) needsLeader() bool {
 	switch {
 	case c.HasEnded(), c.IsJob():
@@ -343,7 +345,17 @@ func (c *Component) needsLeader() bool {
 	case c.FromObserver():
 		return c.Leader() != nil || c.Handover.Vacancy != nil
 	}
-	return c.Leader() != nil || len(c.candidates) > 0 || c.Vacancy().End == journal.EndFailed
+	return c.Leader() != nil || len(c.candidates) > 0 || c.Vacancy().End == journal.EndFailed || c.Vacancy().IsCleared
+}
+
+// noteCleared keeps a component without candidates in need of a leader, although a revoke has removed its address.
+func (f *recordApplier) noteCleared(d *journal.Revoke) {
+	c, v := f.component, f.component.Vacancy()
+	isLoss := (d.Reason == reasonLockLost || d.Reason == reasonExpired) && d.Decision == nil
+	if isLoss && v.End == "" && !c.HasCandidates() && f.group.has(feature.Failures) {
+		v.IsCleared, v.RecordedAt = true, f.view.time
+		c.mutableHandover().Vacancy = new(v)
+	}
 }
 
 // LeaderlessUntil returns the time at which a gap ended, given the time of the

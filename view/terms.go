@@ -519,6 +519,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	f.cancelPushesOfErasedEntries()
 	if f.group.Policy.OnRevoke == policy.Clear && c.Leader() != nil && c.Leader().Session == d.Session {
 		f.setIntent(nil)
+		f.noteCleared(d)
 	}
 	return f.appliedResult()
 }
@@ -622,6 +623,9 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 	}
 
 	f.setIntent(nil)
+	if c.Vacancy().IsCleared {
+		c.Handover.Vacancy.IsCleared = false
+	}
 	// The projector withdraws leader info only when a guarded system has
 	// stopped (rule SystemStopped).
 	c.Intent.Ended = f.record.Event.Role() == journal.RoleProjector

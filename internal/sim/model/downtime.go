@@ -15,6 +15,7 @@ type loss struct {
 	isLapse     bool      // the journal shows that its lease has expired
 	isFailure   bool      // it has reported a failure
 	isLost      bool      // it has reported that its lease is lost
+	isCleared   bool      // it had not joined, and onRevoke has removed its address after such a loss
 	neededSince time.Time // when the first candidate joined after an orderly end
 }
 
@@ -35,7 +36,7 @@ func (m *Model) isHeld(t *term) bool {
 }
 
 func (m *Model) needsLeader(c *component) bool {
-	return c.intent != nil || m.hasCandidate(c) || c.loss.isFailure
+	return c.intent != nil || m.hasCandidate(c) || c.loss.isFailure || c.loss.isCleared
 }
 
 // noteLapse dates the downtime by the holder's last renewal.

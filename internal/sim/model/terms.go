@@ -217,6 +217,8 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 	m.endTerm(c, d.Reason)
 	if m.policy.OnRevoke == policy.Clear && c.intent != nil && c.intent.Session == d.Session {
 		c.intent = nil
+		isLoss := (d.Reason == "lost" || d.Reason == "expired") && d.Decision == nil
+		c.loss.isCleared = isLoss && c.loss == loss{} && !m.hasCandidate(c)
 	}
 	return "applied"
 }
@@ -228,7 +230,7 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 	if d.Session != "" && !isOpen && !isPublished {
 		return "stale"
 	}
-	c.intent = nil
+	c.intent, c.loss.isCleared = nil, false
 	if t := c.term; t != nil {
 		delete(c.keptConfirms, [2]string{t.session, t.Candidate})
 	}
