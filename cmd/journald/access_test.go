@@ -60,6 +60,7 @@ func (a *accessTest) as(token string, args ...string) result {
 }
 
 func TestServeWithTokens(t *testing.T) {
+	t.Parallel()
 	a := newAccessTest(t, `  rules: [{role: admin, to: ["token:root"]}]`)
 	require.Contains(t, a.run("get", "leaders").err, "send a token")
 	require.Zero(t, a.as("root.token", "publish", "grant", "shop/web", "candidate=web-1", "session=S1").code)
@@ -84,6 +85,7 @@ func TestServeWithTokens(t *testing.T) {
 
 // The agent's file has no TLS settings, and the agent has no client certificate.
 func TestAgentWithCAAndToken(t *testing.T) {
+	t.Parallel()
 	a := newAccessTest(t, `  rules: [{role: admin, to: ["token:root"]}]
 groups: [{name: g, policy: {election: managed}}]`)
 	file, log := agentFile(t, t.TempDir(), managedHooks)
@@ -101,6 +103,7 @@ func TestAgentWithHalfAKeyPair(t *testing.T) {
 }
 
 func TestAgentWithoutTLSIgnoresCA(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--config", managedConfig(t))
 	s.environ = append(s.environ, "JOURNALD_CA_FILE="+testenv.NewAuthority(t).File)
 	file, log := agentFile(t, t.TempDir(), managedHooks)

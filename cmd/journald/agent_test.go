@@ -71,6 +71,7 @@ func managedConfig(t *testing.T) (file string) {
 }
 
 func TestAgentStartsProcess(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--config", managedConfig(t), "--nats-listen", "127.0.0.1:0")
 	for _, server := range []string{s.url, s.natsURL()} {
 		file, log := agentFile(t, t.TempDir(), managedHooks)
@@ -89,6 +90,7 @@ func TestAgentStartsProcess(t *testing.T) {
 // A process stops leading when its checks fail. It leads again after they pass
 // and leadership is transferred to it.
 func TestAgentAfterRecovery(t *testing.T) {
+	t.Parallel()
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte(`groups: [{name: g, policy: {
   election: managed, lease: {duration: 1m, renewEvery: 1s}, health: {holdDown: 100ms, failureThreshold: 1, maxYields: 100},
@@ -134,6 +136,7 @@ func (s *testServer) natsURL() (server string) {
 
 // An agent survives a restart of journald.
 func TestAgentDuringJournaldRestart(t *testing.T) {
+	t.Parallel()
 	data, config := t.TempDir(), managedConfig(t)
 	s := serve(t, "--data", data, "--config", config)
 	file, log := agentFile(t, t.TempDir(), managedHooks)
@@ -149,6 +152,7 @@ func TestAgentDuringJournaldRestart(t *testing.T) {
 // Without a journal an agent stops the work of a previous one, and its own end
 // is no error.
 func TestAgentWithoutJournal(t *testing.T) {
+	t.Parallel()
 	s := &testServer{t: t}
 	for _, server := range []string{"http://127.0.0.1:1", "nats://127.0.0.1:1"} {
 		file, log := agentFile(t, t.TempDir(), managedHooks)
@@ -160,6 +164,7 @@ func TestAgentWithoutJournal(t *testing.T) {
 }
 
 func TestReplacedAgent(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--config", managedConfig(t))
 	file, log := agentFile(t, t.TempDir(), managedHooks)
 	a := s.startAgent(file)
@@ -174,6 +179,7 @@ func TestReplacedAgent(t *testing.T) {
 }
 
 func TestAgentYields(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	file, log := agentFile(t, t.TempDir(), `
 probe: {off: true}

@@ -101,6 +101,7 @@ func (r *restartable) reported() (run uint64, status string) {
 // An agent continues after a restart: it renews its heartbeat, reports its
 // health again, and follows the decisions.
 func TestAgentAfterRestarts(t *testing.T) {
+	t.Parallel()
 	for name, start := range map[string]func(*testing.T) *restartable{"of journald": restartingJournald, "of NATS": restartingNATS} {
 		for _, over := range []string{"HTTP", "NATS"} {
 			t.Run(name+" over "+over, func(t *testing.T) {

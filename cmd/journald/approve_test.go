@@ -19,6 +19,7 @@ import (
 // TestTwoPeople follows a signed order from a token's holder to its approval by
 // a person of the OIDC provider, and then into the audit.
 func TestTwoPeople(t *testing.T) {
+	t.Parallel()
 	provider := idp.Start(t)
 	secret := filepath.Join(t.TempDir(), "secret")
 	require.NoError(t, os.WriteFile(secret, []byte(idp.ClientSecret+"\r\n"), 0o600))
@@ -112,6 +113,7 @@ func (a *accessTest) signInAndGet(t *testing.T, path string) string {
 }
 
 func TestClaimedSenders(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	require.Zero(t, s.run("publish", "grant", "shop/web", "candidate=web-1", "session=S1").code)
 	require.Zero(t, s.run("pause", "shop", "--reason", "x", "--actor", "bob").code)

@@ -17,6 +17,7 @@ import (
 )
 
 func TestServeWithCertificates(t *testing.T) {
+	t.Parallel()
 	ca := testenv.NewAuthority(t)
 	certificate, key := ca.Issue("journald", testenv.ForLoopback)
 	file := filepath.Join(t.TempDir(), "journald.yaml")

@@ -19,6 +19,7 @@ import (
 )
 
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte("defaults: {policy: {leaderlessAfter: 10ms}}\n"), 0o600))
 	s := serve(t, "--config", config)
@@ -54,6 +55,7 @@ func TestCheck(t *testing.T) {
 
 // A failing leader is a warning, though an operator has forced the transfer.
 func TestCheckForcedTransfer(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	for _, name := range []string{"web-1", "web-2"} {
 		s.must("publish", "join", "demo", "candidate="+name, "incarnation=1", "components=web")
@@ -76,6 +78,7 @@ func TestCheckForcedTransfer(t *testing.T) {
 
 // A wrong call exits with unknown, and not with an answer.
 func TestCheckUnknown(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	for _, args := range [][]string{
 		{"check", "nobody's"}, {"check", "--server", "nonsense"},

@@ -17,6 +17,7 @@ import (
 )
 
 func TestPublishFile(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	var events strings.Builder
 	for i := range 1200 {

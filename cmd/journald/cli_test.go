@@ -141,6 +141,7 @@ func (s *testServer) must(args ...string) string {
 }
 
 func TestPublishAndGet(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	require.Contains(t, s.log.String(), "publish grant demo/web")
 	none := s.run("get", "leaders")
@@ -185,6 +186,7 @@ func TestPublishAndGet(t *testing.T) {
 // Events may contain control characters. These must not reach the terminal or
 // break a table.
 func TestControlCharacters(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "grant", "g/web", "candidate=x", "session=S1", "--wait", "applied")
 	s.must("publish", "confirm", "g/web", "candidate=x", "session=S1", "address=\x1b[31mred\nnext", "--wait", "applied")
@@ -197,6 +199,7 @@ func TestControlCharacters(t *testing.T) {
 }
 
 func TestNamesWithSlashes(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/a/b%2F:c", "candidate=x", "session=S", "--wait", "applied")
 	require.Contains(t, s.must("describe", "demo/a/b%2F:c"), "demo/a/b%2F:c")
@@ -204,6 +207,7 @@ func TestNamesWithSlashes(t *testing.T) {
 }
 
 func TestExitCodes(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	for name, c := range map[string]struct {
@@ -273,6 +277,7 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestTimeout(t *testing.T) {
+	t.Parallel()
 	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the end of the client
 		<-r.Context().Done()
@@ -305,6 +310,7 @@ func TestServerIsNotJournald(t *testing.T) {
 }
 
 func TestInterrupted(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	ctx, cancel := context.WithCancelCause(t.Context())
 	reader, writer := io.Pipe()
@@ -329,6 +335,7 @@ func TestInterrupted(t *testing.T) {
 
 // After Ctrl-C no command prints an error, whether the answer has begun or not.
 func TestInterruptedRequests(t *testing.T) {
+	t.Parallel()
 	asked := make(chan struct{}, 1)
 	hanging := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the end of the client
@@ -367,6 +374,7 @@ func TestInterruptedRequests(t *testing.T) {
 
 // The rows of a watched table stay below their headers, and have a time.
 func TestWatchedTable(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -392,6 +400,7 @@ func TestWatchedTable(t *testing.T) {
 }
 
 func TestTermination(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, "--data", dir)
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
@@ -498,6 +507,7 @@ func TestCompletion(t *testing.T) {
 // Without a cluster a target in Kubernetes fails with a clear error, and
 // everything else works.
 func TestTargetWithoutCluster(t *testing.T) {
+	t.Parallel()
 	name := filepath.Join(t.TempDir(), "journald.yaml")
 	text := "kubernetes: {kubeconfig: /none/kubeconfig}\n" +
 		"groups: [{name: g, targets: [{name: cm, kind: k8s/configmap, layout: json, namespace: n, object: o}]}]\n"
@@ -569,6 +579,7 @@ func TestScenarios(t *testing.T) {
 
 // A service can publish to NATS directly.
 func TestPublishToNATS(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
 	_, url, ok := strings.Cut(s.log.String(), "NATS clients: ")
 	require.True(t, ok, s.log)
@@ -590,6 +601,7 @@ func TestPublishToNATS(t *testing.T) {
 
 // Clients of the embedded NATS server can't remove what journald stores there.
 func TestNATSClientsCannotDeleteStreams(t *testing.T) {
+	t.Parallel()
 	s := serveSealing(t, time.Millisecond, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	_, url, ok := strings.Cut(s.log.String(), "NATS clients: ")

@@ -53,6 +53,7 @@ func fetch(t *testing.T, client *http.Client, method, url string, header ...stri
 
 // The agent's certificate, the server's and their authority are all replaced.
 func TestRotationCostsNoLease(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range []string{"HTTP", "NATS"} {
 		t.Run(protocol, func(t *testing.T) {
 			n := newEmbeddedNATSTest(t)
@@ -95,6 +96,7 @@ func TestRotationCostsNoLease(t *testing.T) {
 }
 
 func TestRemovedAuthorityEndsOpenConnections(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	serverCA := n.write(t, "server-ca.crt", "")
 	overwrite(t, serverCA, n.ca.File)
@@ -135,6 +137,7 @@ func TestRemovedAuthorityEndsOpenConnections(t *testing.T) {
 }
 
 func TestUnreadableCredentialsAreReported(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	n.start(t)
 	asRoot := func(method, path string) (int, string) {
@@ -175,6 +178,7 @@ func TestUnreadableCredentialsAreReported(t *testing.T) {
 }
 
 func TestCertificateWithoutName(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	n.start(t)
 	certificate, key := n.ca.Issue("", func(c *x509.Certificate) { c.EmailAddresses = []string{"alice@example.org"} })
@@ -184,6 +188,7 @@ func TestCertificateWithoutName(t *testing.T) {
 }
 
 func TestWelcomeOfASecuredServer(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	n.start(t)
 	wait.Until(t, "the log has the advice", func() bool { return strings.Contains(n.log.String(), "token create NAME") })
@@ -200,6 +205,7 @@ func TestWelcomeOfASecuredServer(t *testing.T) {
 }
 
 func TestAgentWithTheTokenOfAnother(t *testing.T) {
+	t.Parallel()
 	a := newAccessTest(t, `  rules: [{role: candidate, to: ["token:root"]}]
 groups: [{name: g, policy: {election: managed}}]`)
 	require.Contains(t, a.must("agent", "--example"), "must be the name of the token")
@@ -208,6 +214,7 @@ groups: [{name: g, policy: {election: managed}}]`)
 }
 
 func TestSecondIssuerOfServiceAccounts(t *testing.T) {
+	t.Parallel()
 	cluster := idp.Start(t)
 	a := newAccessTest(t, `  kubernetes: {audience: journald, verify: keys, issuers: "https://old.invalid, https://second.invalid"}
   rules: [{role: observer, to: ["*"]}]`, "--kubeconfig", kubeconfig(t, &rest.Config{Host: cluster.URL}), "--context", "this")
@@ -222,6 +229,7 @@ func TestSecondIssuerOfServiceAccounts(t *testing.T) {
 
 // Browsers send a host's cookies to all of its ports.
 func TestSessionHoldsOnAllInstances(t *testing.T) {
+	t.Parallel()
 	provider, address, dir := idp.Start(t), testenv.FreeAddresses(t, 1)[0], t.TempDir()
 	_, natsURL := testenv.NATS(t)
 	files := &accessTest{dir: dir}

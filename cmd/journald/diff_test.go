@@ -19,6 +19,7 @@ import (
 )
 
 func TestDiffWithoutComponents(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	require.Equal(t, result{0, "", "Nothing to compare: there is no component yet.\n"}, s.run("diff"))
 	require.Equal(t, exitNegative, s.run("diff", "none").code)
@@ -45,6 +46,7 @@ func (s *testServer) write(key, value string) {
 }
 
 func TestDiffOfForeignWrite(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
 	for _, name := range []string{"web", "api"} {
 		s.must("publish", "grant", "demo/"+name, "candidate=x", "session=S1", "--wait", "applied")
@@ -93,6 +95,7 @@ func serveWithoutCluster(t *testing.T) *testServer {
 
 // An unreadable target is not reported as a difference.
 func TestDiffWithoutCluster(t *testing.T) {
+	t.Parallel()
 	r := serveWithoutCluster(t).run("diff")
 	require.Equal(t, exitUnreachable, r.code, r.out+r.err)
 	require.Regexp(t, `g/web +cm +unreachable +- +\? +nobody`, r.out)

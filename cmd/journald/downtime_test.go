@@ -64,6 +64,7 @@ const byObserver = "observer/kubernetes"
 // In each case a works until second 10, and b from second 28 (rule Downtime, rule
 // ReportedTime).
 func TestOutputsAgreeOnDowntime(t *testing.T) {
+	t.Parallel()
 	for name, history := range map[string]func(*past){
 		"an observed holder crashes": func(p *past) {
 			p.lead(byObserver, 0, "a", "1")
@@ -147,6 +148,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 
 // See rule OneHolding.
 func TestOneHoldingIsOneTerm(t *testing.T) {
+	t.Parallel()
 	for holder, session := range map[string]string{"pod-a_1234": "lock", "a-random-id": "own"} {
 		p := newPast(t)
 		p.lead(byObserver, 0, holder, session)
@@ -160,6 +162,7 @@ func TestOneHoldingIsOneTerm(t *testing.T) {
 
 // See rule ElectionEnd and rule LockAbandoned.
 func TestEndsOfElections(t *testing.T) {
+	t.Parallel()
 	for end, want := range map[string]struct {
 		alert string
 		code  int
@@ -194,6 +197,7 @@ func TestEndsOfElections(t *testing.T) {
 }
 
 func TestCheckWarnsBeforeFailover(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	for _, name := range []string{"a", "b"} {
 		s.must("publish", "join", "g", "candidate="+name, "incarnation=1", "components=c")
@@ -210,6 +214,7 @@ func TestCheckWarnsBeforeFailover(t *testing.T) {
 }
 
 func TestFinishedJobIsNoDowntime(t *testing.T) {
+	t.Parallel()
 	p := newPast(t)
 	p.must("publish", "policy", "ns", `policy:={"leaderlessAfter":"1s"}`, "actor=a", "reason=test")
 	p.lead(byObserver, 0, "a", "1")
@@ -220,6 +225,7 @@ func TestFinishedJobIsNoDowntime(t *testing.T) {
 }
 
 func TestBlindObserverIsNoAllClear(t *testing.T) {
+	t.Parallel()
 	_, other := testenv.NATS(t) // no etcd answers there
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	text := fmt.Appendf(nil, "observe: {etcd: {servers: [%q], prefix: /apps}}", strings.Replace(other, "nats:", "http:", 1))
@@ -232,6 +238,7 @@ func TestBlindObserverIsNoAllClear(t *testing.T) {
 
 // Nobody joins for a Flink job, and an observer may record its term before the JobManager does.
 func TestObservedComponentOfAServiceTakesOrders(t *testing.T) {
+	t.Parallel()
 	p := newPast(t)
 	for _, name := range []string{"a", "b"} {
 		p.must("publish", "join", "ns", "candidate="+name, "incarnation=1", "components=dispatcher")

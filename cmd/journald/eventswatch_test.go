@@ -14,6 +14,7 @@ import (
 )
 
 func TestWatchEventsKeepsToRange(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	target, err := url.Parse(s.url)
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 // Imported records are unchanged, and queries find them by their original
 // times.
 func TestImportedTimes(t *testing.T) {
+	t.Parallel()
 	name, text := exportedFile(t, generate.Source{Seed: 2, Records: 1200, InvalidEvery: 9, Groups: 2}, export.Options{})
 	data := t.TempDir()
 	require.Zero(t, call(t.Context(), "", nil, "import", name, "--data", data).code)

@@ -56,6 +56,7 @@ func withoutSignature(t *testing.T, text []byte) string {
 }
 
 func TestExportSurvivesImport(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=a")
@@ -96,6 +97,7 @@ func TestExportSurvivesImport(t *testing.T) {
 }
 
 func TestImportRefusals(t *testing.T) {
+	t.Parallel()
 	name, text := exportedFile(t, generate.Source{Seed: 1, Records: 300}, export.Options{})
 	redacted, _ := exportedFile(t, generate.Source{Seed: 1, Records: 300}, export.Options{Redact: true})
 	cut := filepath.Join(t.TempDir(), "cut.jsonl")
@@ -163,6 +165,7 @@ func interruptingServer(t *testing.T, text []byte, after int) *httptest.Server {
 
 // An interrupted export has another name, and continues to the same bytes.
 func TestExportContinues(t *testing.T) {
+	t.Parallel()
 	_, text := exportedFile(t, generate.Source{Seed: 1, Records: 700}, export.Options{})
 	tile := bytes.Index(text, []byte(`{"tile"`))
 	for _, after := range []int{0, 10, 100, 5000, tile, tile + 300, tile + bytes.IndexByte(text[tile:], '\n') + 1, len(text) / 2} {

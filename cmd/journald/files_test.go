@@ -31,6 +31,7 @@ func saveAs(t *testing.T, name, text string) string {
 }
 
 func TestFilesFromPowerShell(t *testing.T) {
+	t.Parallel()
 	save := func(name, text string) string { return saveAs(t, name, fromPowerShell(t, text)) }
 	tokens := save("tokens", "# tokens\n")
 	created := call(t.Context(), "", nil, "token", "create", "alice", "--file", tokens)
@@ -64,6 +65,7 @@ type zeros struct{}
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 func TestFaultsOfEventFiles(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	const grant = `{"kind":"grant","group":"demo","component":"web","candidate":"web-1","session":"S1"}`
 	for text, want := range map[string]string{

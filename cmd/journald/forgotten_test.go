@@ -16,6 +16,7 @@ import (
 )
 
 func TestHistoryOfAForgottenComponent(t *testing.T) {
+	t.Parallel()
 	settings := node.Local("a", t.TempDir(), 1<<30)
 	open := func(forgetAfter time.Duration) (*node.Node, *testServer) {
 		n, err := node.Open(t.Context(), node.Config{

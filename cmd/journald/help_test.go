@@ -53,6 +53,7 @@ func TestMissingArguments(t *testing.T) {
 
 // Each question in the help of journald is answered by the command beside it.
 func TestExamplesInHelp(t *testing.T) {
+	t.Parallel()
 	s := sealedJournal(t, "--data", t.TempDir())
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "other.yaml"), []byte("leaderlessAfter: 1h\n"), 0o600))

@@ -39,6 +39,7 @@ func flip(t *testing.T, data, words string) {
 // A server does not start on a journal with a flipped bit, although NATS does
 // not notice it.
 func TestServeWithFlippedBit(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	s := serve(t, "--data", data)
 	var lines strings.Builder
@@ -63,6 +64,7 @@ func TestServeWithFlippedBit(t *testing.T) {
 // A damaged journal is exported without a server, and continues in a new data
 // directory.
 func TestExportDamagedData(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "saved.jsonl")
 	s := serve(t, "--data", data)

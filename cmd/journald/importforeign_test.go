@@ -25,6 +25,7 @@ const patroniHistoryText = `[[1,2,"no recovery target specified","2026-08-01T03:
 
 // All commands can read an imported audit log.
 func TestImportAuditLog(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	log, out := filepath.Join(dir, "audit.log"), filepath.Join(dir, "leaders.jsonl")
 	require.NoError(t, os.WriteFile(log, []byte("\ufeff"+auditLine(0, "a")+auditLine(10, "")+auditLine(12, "b")), 0o600))
@@ -81,6 +82,7 @@ func TestImportPatroniHistory(t *testing.T) {
 }
 
 func TestImportPatroniHistoryWithoutALeader(t *testing.T) {
+	t.Parallel()
 	for entry, since := range map[string]string{
 		`[5,2,"r","2026-03-02T00:00:00Z"]`:    "2026-03-02T00:00:00Z",
 		`[5,2,"r","2026-03-02T00:00:00Z",""]`: "2026-03-02T00:00:00Z",

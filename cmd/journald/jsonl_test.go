@@ -7,6 +7,7 @@ import (
 )
 
 func TestJSONLIsOneLine(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "grant", "demo/web", "candidate=a", "session=S1")
 	for _, args := range [][]string{{"describe", "demo/web"}, {"version"}} {

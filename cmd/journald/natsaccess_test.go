@@ -28,6 +28,7 @@ import (
 )
 
 func TestNATSPayloadsAreChecked(t *testing.T) {
+	t.Parallel()
 	forEachNATSServer(t, func(t *testing.T, n *natsTest) {
 		claimed, moved, conditional := natsGrant("shop/web", "x"), natsGrant("bank/web", "x"), natsGrant("shop/web", "x")
 		claimed.Data = bytes.Replace(claimed.Data, []byte("{"), []byte(`{"principal":"token:root",`), 1)
@@ -70,6 +71,7 @@ func TestNATSPayloadsAreChecked(t *testing.T) {
 }
 
 func TestNATSOrdersNeedApproval(t *testing.T) {
+	t.Parallel()
 	n := newEmbeddedNATSTest(t)
 	wait.Until(t, "the group exists", func() bool { return strings.Contains(n.run("get", "groups").out, "bank") })
 	ack, err := n.connect("operator").PublishMsg(t.Context(), ownEvent("leadership.bank._.pause", "operator"))
@@ -81,6 +83,7 @@ func TestNATSOrdersNeedApproval(t *testing.T) {
 }
 
 func TestNATSLimits(t *testing.T) {
+	t.Parallel()
 	n, ctx := newEmbeddedNATSTest(t), natsContext(t)
 	var err error
 	for js := n.connect("noisy"); err == nil; {
@@ -130,6 +133,7 @@ func awaitValue(t *testing.T, watcher jetstream.KeyWatcher, text string) {
 }
 
 func TestNATSReadsLeaders(t *testing.T) {
+	t.Parallel()
 	forEachNATSServer(t, func(t *testing.T, n *natsTest) {
 		ctx, bucket := natsContext(t), n.leaders("team")
 		watcher, err := bucket.Watch(ctx, "shop=2Eeu.*")
@@ -163,6 +167,7 @@ func TestNATSReadsLeaders(t *testing.T) {
 }
 
 func TestNATSReadsRecords(t *testing.T) {
+	t.Parallel()
 	forEachNATSServer(t, func(t *testing.T, n *natsTest) {
 		ctx, js := natsContext(t), n.connect("team")
 		const events = 300 // several parts of a response
@@ -212,6 +217,7 @@ func TestNATSReadsRecords(t *testing.T) {
 
 // JetStream stops after some megabytes unless the client's answers reach it.
 func TestNATSFlowControl(t *testing.T) {
+	t.Parallel()
 	n := newEmbeddedNATSTest(t)
 	js := n.connect("team")
 	const events = 25
@@ -232,6 +238,7 @@ func TestNATSFlowControl(t *testing.T) {
 }
 
 func TestNATSAgentWithItsRole(t *testing.T) {
+	t.Parallel()
 	forEachNATSServer(t, func(t *testing.T, n *natsTest) {
 		settings := map[string]string{"token:a": "server: " + strings.Replace(n.nats, "//", "//a:"+n.tokens["a"]+"@", 1)}
 		if n.hasTLS() {
@@ -251,6 +258,7 @@ func TestNATSAgentWithItsRole(t *testing.T) {
 }
 
 func TestNATSRefusesCredentials(t *testing.T) {
+	t.Parallel()
 	n := newEmbeddedNATSTest(t)
 	token := n.tokens["root"]
 	for _, credentials := range []nats.Option{nats.Token(token[:30]), nats.Token(token + "x"), nats.UserInfo(token, "root")} {
@@ -284,6 +292,7 @@ func TestNATSRefusesCredentials(t *testing.T) {
 }
 
 func TestNATSFollowsItsFiles(t *testing.T) {
+	t.Parallel()
 	n := newEmbeddedNATSTest(t)
 	removed, demoted, kept := n.connect("team").Conn(), n.connect("publisher").Conn(), n.connect("root").Conn()
 	certified, err := n.dial(nats.ClientCert(n.ca.Issue("a")))
@@ -308,6 +317,7 @@ func TestNATSFollowsItsFiles(t *testing.T) {
 }
 
 func TestNATSClusterWithTLS(t *testing.T) {
+	t.Parallel()
 	n, addresses := prepareNATSTest(t), testenv.FreeAddresses(t, 6)
 	routes, ports := addresses[:3], addresses[3:]
 	n.testServer = &testServer{t: t, log: &testenv.LogBuffer{}}
@@ -358,6 +368,7 @@ func TestNATSClusterWithTLS(t *testing.T) {
 }
 
 func TestNATSPermissionsKeepOtherAccounts(t *testing.T) {
+	t.Parallel()
 	n := newExternalNATSTest(t)
 	_, err := n.dial(nats.UserInfo("shop", "own"))
 	require.NoError(t, err)

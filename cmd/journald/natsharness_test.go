@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -91,10 +92,14 @@ func newExternalNATSTest(t *testing.T) *natsTest {
 	n.replace(t, "journald.yaml", `, "certificate:a"`, "")
 	printed := call(t.Context(), "", nil, "nats", "permissions", "--entries", "--config", n.config)
 	require.Zero(t, printed.code, printed.err)
-	t.Setenv("NATS_PASSWORD_JOURNALD", `"123456"`)
+	passwords := map[string]string{"$NATS_PASSWORD_JOURNALD": "123456"}
 	for name, token := range n.tokens {
-		t.Setenv("NATS_PASSWORD_TOKEN_"+strings.ToUpper(name), token)
+		passwords["$NATS_PASSWORD_TOKEN_"+strings.ToUpper(name)] = token
 	}
+	// They are filled in here, since the tests share their environment.
+	printed.out = regexp.MustCompile(`\$NATS_PASSWORD_\w+`).ReplaceAllStringFunc(printed.out, func(variable string) string {
+		return `"` + passwords[variable] + `"`
+	})
 	n.write(t, "accounts.conf", printed.out)
 	file := n.write(t, "nats.conf", `
 accounts {

@@ -105,6 +105,7 @@ func ownEvent(subject, role string) *nats.Msg {
 }
 
 func TestNATSSubjectsOfEachRole(t *testing.T) {
+	t.Parallel()
 	rights := documentedSubjects(t)
 	forEachNATSServer(t, func(t *testing.T, n *natsTest) {
 		for _, credentials := range []nats.Option{nats.Name("anonymous"), nats.UserInfo("roleless", n.tokens["roleless"])} {

@@ -10,6 +10,7 @@ import (
 )
 
 func TestFileHasTheServersAnswers(t *testing.T) {
+	t.Parallel()
 	s, file := serve(t, "--data", t.TempDir()), filepath.Join(t.TempDir(), "journal.jsonl")
 	for _, name := range []string{"a", "b"} {
 		s.must("publish", "grant", "shop/web", "candidate="+name, "session="+name)

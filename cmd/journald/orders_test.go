@@ -49,6 +49,7 @@ func (s *testServer) awaitYield() {
 }
 
 func TestTransfer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	host, err := os.Hostname()
@@ -101,6 +102,7 @@ func TestTransfer(t *testing.T) {
 
 // Only --force transfers leadership to a candidate that fails its checks.
 func TestForcedTransfer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	args := []string{"transfer", "demo/web", "--to", "web-3", "--reason", "drain"}
@@ -113,6 +115,7 @@ func TestForcedTransfer(t *testing.T) {
 }
 
 func TestDryRunStoresNothing(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	for kind, args := range map[string][]string{
@@ -130,6 +133,7 @@ func TestDryRunStoresNothing(t *testing.T) {
 }
 
 func TestTransferTimeout(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	s.must("transfer", "demo/web", "--reason", "drain", "--id", "7")
@@ -149,6 +153,7 @@ func TestTransferTimeout(t *testing.T) {
 }
 
 func TestExcludeAndPause(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	require.Regexp(t, `ACTOR +CANDIDATE\nexclude +demo +applied +\d+ +alice@\S+ +web-2\n`,
@@ -195,6 +200,7 @@ func TestOrderForUnknownCandidate(t *testing.T) {
 }
 
 func TestOrdersExitCodes(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))

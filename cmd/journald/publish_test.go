@@ -8,6 +8,7 @@ import (
 )
 
 func TestInvalidFormatStoresNothing(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "grant", "demo/web", "candidate=a", "session=S1")
 	for _, command := range []string{"pause demo --reason x", "publish pause demo reason=x", "publish -f -"} {

@@ -13,6 +13,7 @@ import (
 
 // A replay reads no further than its range.
 func TestReplayStopsAtTheEndOfItsRange(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	text, err := os.ReadFile(l.file(l.records, l.key))
 	require.NoError(t, err)

@@ -129,6 +129,7 @@ func TestReplayUnknownName(t *testing.T) {
 
 // All commands that ask a server refuse misspelled names.
 func TestUnknownNames(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "join", "demo", "candidate=web-1", "incarnation=1", "components=web,api")
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
@@ -146,6 +147,7 @@ func TestUnknownNames(t *testing.T) {
 }
 
 func TestShortNames(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	for _, name := range []string{"kube-system/leases/kube-scheduler", "a/leases/op", "b/leases/op"} {
 		s.must("publish", "grant", name, "candidate=vm-1", "session=S1", "--wait", "applied")
@@ -184,6 +186,7 @@ func TestShortNames(t *testing.T) {
 }
 
 func TestReplayFormats(t *testing.T) {
+	t.Parallel()
 	table := runOnScenario(t, lostOnce, "replay", "g", "--from", "seq:6")
 	require.Equal(t, 0, table.code, table.err)
 	require.Contains(t, oneLine(table.out), "after a term of 10m0s, jm-1 lost its lease")
@@ -270,6 +273,7 @@ func TestReplayServer(t *testing.T) {
 // After an interruption at any record the partial output is correct, and the
 // printed command continues it.
 func TestInterruptedReplay(t *testing.T) {
+	t.Parallel()
 	name := exportScenario(t, lostOnce)
 	const records = 10
 	for _, args := range [][]string{
@@ -368,6 +372,7 @@ func TestReplayAsScenario(t *testing.T) {
 // An incident of a real server also becomes a scenario that passes. whatif
 // reads the same journal.
 func TestReplayServerAsScenario(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "join", "demo", "candidate=web-1", "incarnation=1", "components=web")
 	s.must("publish", "join", "demo", "candidate=web-2", "incarnation=1", "components=web")

@@ -21,6 +21,7 @@ import (
 )
 
 func TestReport(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, "--data", dir)
 	require.Contains(t, s.run("report").err, "No election is known")

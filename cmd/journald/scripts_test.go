@@ -25,6 +25,7 @@ func (s *testServer) confirmLeader(component, name, address string) {
 }
 
 func TestOutputForScripts(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.confirmLeader("demo/api", "api-1", "\x1b[31m")
 	s.confirmLeader("demo/web", "web-1", "http://web-1")
@@ -87,6 +88,7 @@ func twoFronts(t *testing.T, s *testServer) (list string, requests *atomic.Int32
 }
 
 func TestWait(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	servers, requests, failFirst := twoFronts(t, s)
 	ended := make(chan result, 1)
@@ -117,6 +119,7 @@ func TestWait(t *testing.T) {
 }
 
 func TestWatchGoesOnWithAnotherServer(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.confirmLeader("demo/web", "web-1", "x")
 	servers, _, failFirst := twoFronts(t, s)
@@ -142,6 +145,7 @@ func TestWatchGoesOnWithAnotherServer(t *testing.T) {
 }
 
 func TestLeadersOfAClusterFit(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	const id = "_60b484e8-d2fd-4925-afc7-fd3f5f4cc10c"
 	observe := func(component, holder string) {

@@ -62,6 +62,7 @@ func (s *testServer) newestCheckpoint() (c api.Checkpoint) {
 }
 
 func TestProof(t *testing.T) {
+	t.Parallel()
 	s := sealedJournal(t, "--data", t.TempDir())
 	c := s.newestCheckpoint()
 	note := filepath.Join(t.TempDir(), "kept.note")
@@ -119,6 +120,7 @@ func (s *testServer) garbageFile() string {
 
 // The commands detect a server that changes a record or its proof.
 func TestProofWithLyingServer(t *testing.T) {
+	t.Parallel()
 	s := sealedJournal(t, "--data", t.TempDir())
 	key := s.newestCheckpoint().Key
 	note := filepath.Join(t.TempDir(), "kept.note")
@@ -168,6 +170,7 @@ func TestProofWithLyingServer(t *testing.T) {
 }
 
 func TestProofWithFile(t *testing.T) {
+	t.Parallel()
 	s := sealedJournal(t, "--data", t.TempDir())
 	key := s.newestCheckpoint().Key
 	dir := t.TempDir()
@@ -209,6 +212,7 @@ func TestDamagedSigningKey(t *testing.T) {
 // After a change of its signing key an instance logs a warning at each start,
 // until it has signed a checkpoint.
 func TestChangedSigningKey(t *testing.T) {
+	t.Parallel()
 	const warning = "this instance signed the newest checkpoint with another key"
 	data := t.TempDir()
 	s := sealedJournal(t, "--data", data)
@@ -229,6 +233,7 @@ func TestChangedSigningKey(t *testing.T) {
 
 // A server exits if its journal differs from its seals, and names the record.
 func TestServeWithAlteredJournal(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	s := sealedJournal(t, "--data", data)
 	require.Equal(t, exitOK, s.end(errTerminated))

@@ -9,6 +9,7 @@ import (
 )
 
 func TestListOfServers(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	standIn := func(handler http.HandlerFunc) string {

@@ -22,6 +22,7 @@ func manyEvents(n int) string {
 }
 
 func TestStartFromSnapshot(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	s := serve(t, "--data", data)
 	require.NotContains(t, s.log.String(), "starting from a snapshot")

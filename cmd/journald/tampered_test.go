@@ -150,6 +150,7 @@ func (s *exposedServer) editCheckpoint(edit func(kept map[string]any)) {
 // verify finds changes in the NATS server and on its disk. Changes of the
 // records themselves are in [TestTamperedRecords].
 func TestTamperedStore(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		tamper func(s *exposedServer)
@@ -182,6 +183,7 @@ func TestTamperedStore(t *testing.T) {
 		}, "0 key the server's newest checkpoint: read the newest checkpoint in the bucket seals: this is not what was sealed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			s := expose(t)
 			require.Zero(t, s.run("verify").code)
 			key := s.newestCheckpoint().Key
@@ -206,6 +208,7 @@ func (s *exposedServer) damage() {
 
 // A missing record interrupts an export. The commands then report that record.
 func TestMissingRecord(t *testing.T) {
+	t.Parallel()
 	s := expose(t)
 	s.damage()
 	policy := filepath.Join(t.TempDir(), "policy.yaml")

@@ -20,6 +20,7 @@ import (
 )
 
 func TestCommandsOfATeam(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", "groups:\n", "defaults: {policy: {approvals: {orders: [withdraw, policy]}}}\ngroups:\n")
 	n.replace(t, "journald.yaml", "  rules:\n", `  rules:
@@ -82,6 +83,7 @@ func TestCommandsOfATeam(t *testing.T) {
 }
 
 func TestSignedOrderOfACertificateWithTwoNames(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", `["token:operator"], groups: [bank]`, `["certificate:carol"], groups: [bank]`)
 	n.start(t)
@@ -105,6 +107,7 @@ func TestSignedOrderOfACertificateWithTwoNames(t *testing.T) {
 // Team A uses B's source and id first. B's event is stored, and stays one
 // event across a restart.
 func TestTeamsOverNATS(t *testing.T) {
+	t.Parallel()
 	n := prepareNATSTest(t)
 	data := t.TempDir()
 	start := func() {
@@ -141,6 +144,7 @@ func TestTeamsOverNATS(t *testing.T) {
 // same id, to every subject of the manual, for its own group and for B's. Each of B's events must
 // count, B's group must have no record of A, and A must get none of B's texts.
 func TestTeamsAreSeparateOnEverySubject(t *testing.T) {
+	t.Parallel()
 	n, ctx := prepareNATSTest(t), natsContext(t)
 	// With a pattern, the NATS server lets all subjects through, and the gateway must refuse them.
 	n.replace(t, "journald.yaml", `publisher, to: ["token:noisy", "token:nosy", "token:team"], groups: [sh*]`,

@@ -18,6 +18,7 @@ import (
 // TestUnobservedElection asks for a leader while nobody can observe it, and
 // afterwards.
 func TestUnobservedElection(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "grant", "kube-system/scheduler", "candidate=node-1", "session=S1")
 	s.must("publish", "confirm", "kube-system/scheduler", "candidate=node-1", "session=S1", "address=node-1")
@@ -40,6 +41,7 @@ func TestUnobservedElection(t *testing.T) {
 // TestDowntimeIsUnknown asks about a time that journald has recorded as not
 // observed only afterwards. The lock was free before it.
 func TestDowntimeIsUnknown(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	observe := func(args ...string) {
 		s.must(append([]string{"publish", "--source", "observer/kubernetes"}, args...)...)
@@ -78,6 +80,7 @@ func TestNoElectionIsNoAnswer(t *testing.T) {
 }
 
 func TestPauseOfAnObservedElectionIsRefusedAsAnEventToo(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "--source", "observer/kubernetes", "grant", "ns/c", "candidate=a", "session=a")
 	for _, args := range [][]string{{"pause", "ns", "--reason", "test"}, {"publish", "pause", "ns", "actor=alice", "reason=test"}} {
@@ -91,6 +94,7 @@ func TestPauseOfAnObservedElectionIsRefusedAsAnEventToo(t *testing.T) {
 // TestUnprovenLeader asks about a leader that has not renewed for longer than the policy
 // says. Its last renewal was for an hour, so the term stays open all through the test.
 func TestUnprovenLeader(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	setLease := func(lease string) {
 		s.must("publish", "policy", "g", `policy:={"election":"managed","confirmWithin":"1h","lease":{`+lease+`}}`, "actor=a", "reason=test")

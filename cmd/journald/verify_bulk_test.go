@@ -26,6 +26,7 @@ import (
 
 // A file whose text was edited is refused.
 func TestEditedFile(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	text, err := os.ReadFile(l.file(l.records, l.key))
 	require.NoError(t, err)
@@ -58,6 +59,7 @@ func TestEditedFile(t *testing.T) {
 // right. The checkpoint records in the journal, and a checkpoint that was kept
 // elsewhere, show them.
 func TestTamperedRecords(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	kept := l.keepCheckpoint(2500, l.key)
 	const at = 1500
@@ -133,6 +135,7 @@ func hasViolation(t *testing.T, out, want string) bool {
 }
 
 func TestCheckpointOfAnotherKey(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	other, err := seal.NewKey(rand.Reader, "b")
 	require.NoError(t, err)
@@ -154,6 +157,7 @@ func TestCheckpointOfAnotherKey(t *testing.T) {
 
 // A checkpoint of another journal is a violation, even with the right key.
 func TestCheckpointOfAnotherJournal(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	another := &testJournal{t: t, key: l.key, records: slices.Clone(l.records)}
 	another.records[3].Time = another.records[3].Time.Add(1)
@@ -175,6 +179,7 @@ func (l *testJournal) redacted() []byte {
 // Checkpoints still match a redacted file, and show dropped, moved and changed
 // records.
 func TestVerifyRedactedFile(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	text := string(l.redacted())
 	for _, size := range []int{len(l.records), 500} {
@@ -235,6 +240,7 @@ func (l *testJournal) forge(file string) {
 // The checkpoint of a file must match its records. Without --key its own key is
 // trusted.
 func TestCheckpointInFile(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file := l.file(l.records, l.key)
 	r := runVerify(t, "--file", file)
@@ -259,6 +265,7 @@ func TestCheckpointInFile(t *testing.T) {
 
 // A forged record that is marked as redacted is not proven.
 func TestForgedRedactedRecord(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file, key := l.file(l.records, l.key), l.key.Verifier()
 	l.forge(file)

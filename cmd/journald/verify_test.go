@@ -95,6 +95,7 @@ func runVerify(t *testing.T, args ...string) result {
 }
 
 func TestVerify(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file, kept := l.file(l.records, l.key), l.keepCheckpoint(2500, l.key)
 	r := runVerify(t, "--file", file, "--checkpoint", kept, "--key", l.key.Verifier())
@@ -115,6 +116,7 @@ func TestVerify(t *testing.T) {
 }
 
 func TestVerifyInvalidFlags(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file, kept := l.file(l.records, nil), l.keepCheckpoint(10, l.key)
 	for _, c := range []struct {
@@ -151,6 +153,7 @@ func TestVerifyEmptyJournal(t *testing.T) {
 }
 
 func TestInterruptedVerify(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errInterrupted)
@@ -161,6 +164,7 @@ func TestInterruptedVerify(t *testing.T) {
 
 // verify reads the journal of a running server, and compares its targets.
 func TestVerifyServer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=x", "session=S1", "--wait", "applied")
 	s.must("publish", "confirm", "demo/web", "candidate=x", "session=S1", "address=http://x", "--wait", "published")
@@ -173,6 +177,7 @@ func TestVerifyServer(t *testing.T) {
 // A target with another leader is a violation of the record that set its
 // leader.
 func TestVerifyWithDifferentTarget(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
 	s.must("publish", "grant", "demo/web", "candidate=x", "session=S1", "--wait", "applied")
 	s.must("publish", "confirm", "demo/web", "candidate=x", "session=S1", "address=http://x", "--wait", "published")

@@ -34,6 +34,7 @@ func TestLogInJSONHasTheFatalError(t *testing.T) {
 }
 
 func TestAgentLogInJSON(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--config", managedConfig(t))
 	file, log := agentFile(t, t.TempDir(), managedHooks+"log: {format: json}")
 	replaced := s.startAgent(file)
@@ -50,6 +51,7 @@ func TestAgentLogInJSON(t *testing.T) {
 }
 
 func TestConfiguredServerSuggestsNoExampleEvents(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("groups: [{name: shop}]"), 0o600))
 	s := serve(t, "--data", t.TempDir(), "--config", file)
@@ -58,6 +60,7 @@ func TestConfiguredServerSuggestsNoExampleEvents(t *testing.T) {
 }
 
 func TestStartWithoutTheConfigurationWarns(t *testing.T) {
+	t.Parallel()
 	const warning = "no longer managed"
 	data := t.TempDir()
 	s := serve(t, "--data", data, "--config", managedConfig(t))

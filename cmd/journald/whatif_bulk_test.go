@@ -12,6 +12,7 @@ import (
 )
 
 func TestWhatif(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file := l.file(l.records, nil)
 	ask := func(text string, args ...string) result {

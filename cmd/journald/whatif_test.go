@@ -16,6 +16,7 @@ func otherPolicy(t *testing.T, text string) string {
 }
 
 func TestWhatifInvalidPolicy(t *testing.T) {
+	t.Parallel()
 	l := newTestJournal(t)
 	file := l.file(l.records, nil)
 	for text, says := range map[string]string{
