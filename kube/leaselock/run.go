@@ -5,7 +5,8 @@
 //
 // The Lease stays the lock, so replicas with and without this package exclude each
 // other. A standby takes a released Lease at once, if OnStartedLeading has returned
-// only when the work has stopped, and else after as long as client-go may take. With JOURNALD_SERVER in the environment, the terms
+// only when the work has stopped, and else soon after the process has exited.
+// With JOURNALD_SERVER in the environment, the terms
 // and checks are reported, and the leader yields on journald's order. No election
 // waits for journald.
 //

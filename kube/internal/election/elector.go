@@ -110,7 +110,7 @@ type Work int
 // The standbys wait the longer, the less is known.
 const (
 	Stopped  Work = iota // the Lease is released
-	Stopping             // it is released with a notice
+	Stopping             // it is released with a notice, which lasts while the process does
 	Overdue              // it is kept, and expires after a notice
 	Running              // it is left to expire
 )
@@ -148,6 +148,9 @@ func (e *Elector) Close(work Work, failure error) {
 	defer cancel()
 	e.reporter.Leave(farewell, release && work != Overdue, failure)
 	e.tasks.Wait()
+	if release && work == Stopping {
+		go e.repeatNotice(ctx)
+	}
 }
 
 func (e *Elector) spawn(f func()) {

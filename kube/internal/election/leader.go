@@ -37,6 +37,22 @@ func (e *Elector) release(ctx context.Context, work Work) error {
 	})
 }
 
+// repeatNotice keeps the standbys waiting until the process exits, which alone shows that its work has
+// stopped. With the default times it gives up after the 30 s that Kubernetes allows a pod for its stop.
+func (e *Elector) repeatNotice(ctx context.Context) {
+	limit := e.config.LeaseDuration + e.config.RenewDeadline
+	e.config.Logger.Info("The standbys wait until this process has exited", "wait", limit+e.config.notice())
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for sleep(ctx, e.config.RetryPeriod, nil); ctx.Err() == nil; sleep(ctx, e.config.RetryPeriod, nil) {
+		if err := e.release(ctx, Stopping); errors.Is(err, ErrLost) {
+			return
+		} else if err != nil && ctx.Err() == nil {
+			e.config.Logger.Error(err, "Failed to keep the standbys waiting")
+		}
+	}
+}
+
 // rewrite writes the Lease if it still shows this term. So its success proves
 // that nobody else has led, however long ago the last renewal was.
 func (e *Elector) rewrite(ctx context.Context, n note) error {

@@ -28,7 +28,7 @@ import (
 
 type operator struct {
 	namespace, sick                      string
-	second                               string
+	name, second                         string
 	early, crashes, readyIfElected       bool
 	plain, stock, release, writes, stuck bool
 	lease, renew, retry, pause           time.Duration
@@ -45,10 +45,11 @@ func main() {
 	flag.BoolVar(&o.stuck, "stuck", false, "the work never stops")
 	flag.DurationVar(&o.lease, "lease", 15*time.Second, "LeaseDuration; the other times are in the usual proportion")
 	flag.DurationVar(&o.pause, "pause", 0, "PauseFor")
-	flag.BoolVar(&o.early, "early", false, "OnStartedLeading returns at once, and the work needs a second to stop")
+	flag.BoolVar(&o.early, "early", false, "OnStartedLeading returns at once, and the work is slow to stop")
 	flag.BoolVar(&o.crashes, "crashes", false, "the manager's work fails when its check does")
 	flag.BoolVar(&o.readyIfElected, "ready-if-elected", false, "readyz passes only in the leader")
 	flag.StringVar(&o.second, "second", "", "another Lease of the plain elector, without work")
+	flag.StringVar(&o.name, "name", "billing", "the Lease of the plain elector")
 	flag.Parse()
 	o.renew, o.retry = o.lease*2/3, o.lease*2/15
 	ctrl.SetLogger(klog.Background())
@@ -85,7 +86,7 @@ func (o *operator) work(ctx context.Context, token uint64, c client.Client) {
 	}
 	<-ctx.Done()
 	if o.early {
-		time.Sleep(time.Second)
+		time.Sleep(o.renew)
 	}
 	if o.stuck {
 		select {}
@@ -150,9 +151,9 @@ func (o *operator) runElector(ctx context.Context) error {
 	}
 	work := func(ctx context.Context) { o.work(ctx, leaselock.Token(ctx), nil) }
 	if o.early {
-		o.elect(ctx, "billing", func(ctx context.Context) { tasks.StartWithContext(ctx, work) })
+		o.elect(ctx, o.name, func(ctx context.Context) { tasks.StartWithContext(ctx, work) })
 	} else {
-		o.elect(ctx, "billing", work)
+		o.elect(ctx, o.name, work)
 	}
 	return nil
 }
