@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -105,7 +106,8 @@ func (l *ObservedLock) matchesTermHolder(c *Component) bool {
 // HoldsLock reports whether a service's name for itself identifies the holder of
 // a lock.
 func HoldsLock(candidate string, holder *journal.LeaderInfo) bool {
-	return slices.Contains(namesOf(holder), candidate)
+	names := namesOf(holder)
+	return slices.Contains(names, candidate) || slices.Contains(names, podname.Of(candidate))
 }
 
 func namesOf(holder *journal.LeaderInfo) []string {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/view"
 )
@@ -114,7 +115,7 @@ func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []
 		isChosen := map[string]bool{cmp.Or(d.host, candidate): true} // a leader need not have joined
 		g.Candidates = slices.DeleteFunc(g.Candidates, func(k api.CandidateRow) bool {
 			names, hosts = append(names, k.Name), append(hosts, hostOf(&k))
-			isChosen[k.Name] = k.Name == candidate || d.isOnHost(&k)
+			isChosen[k.Name] = k.Name == candidate || podname.Of(k.Name) == candidate || d.isOnHost(&k)
 			return !isChosen[k.Name]
 		})
 		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return !isChosen[c.Candidate] || c.Epoch == 0 })

@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/leaselock"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -177,7 +178,8 @@ func (o *runCommand) newLeaseElection() (election, error) {
 		return nil, fmt.Errorf("--lease needs a pod or --kubeconfig: %w", err)
 	}
 	lock, err := leaselock.New(cluster, leaselock.Options{
-		Namespace: namespace, Name: o.lease, Identity: o.name + "_" + uuid.NewString(), Duration: o.leaseDuration, Logger: o.logger,
+		Namespace: namespace, Name: o.lease, Identity: podname.Of(o.name) + "_" + uuid.NewString(),
+		Duration: o.leaseDuration, Logger: o.logger,
 		OnWait: func(holder string) { o.noteHolder(holder, o.leaseDuration) },
 	})
 	return &leaseElection{runCommand: o, lock: lock}, err

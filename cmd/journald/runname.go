@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
@@ -83,6 +84,11 @@ func (n *namesake) report(s *client.Standing) {
 	}
 	if !n.hasWarned && o.cause() == nil {
 		n.hasWarned = true
+		if o.lease != "" && len(s.Leases) > 0 && !slices.Contains(s.Leases, o.component) {
+			o.logger.Warn("a process with another Lease reports under this name; give this one its own",
+				"flag", "--name "+podname.WithLease(o.name, o.lease))
+			return
+		}
 		o.logger.Warn("waiting for another process of this name to end or lose its lease", "candidate", o.name)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/podname"
 )
 
 // Identity is the verified sender of a request.
@@ -106,9 +108,9 @@ func (id *Identity) Matches(pattern string) bool {
 		slices.ContainsFunc(id.Aliases, func(alias string) bool { return Match(pattern, alias) })
 }
 
-// MayBe reports whether the identity may act as the named candidate.
+// MayBe reports whether the identity may act as the named candidate, which may be a further process of its pod.
 func (id *Identity) MayBe(candidate string) bool {
-	return slices.Contains(id.Candidates, candidate)
+	return slices.Contains(id.Candidates, candidate) || slices.Contains(id.Candidates, podname.Of(candidate))
 }
 
 // OwnAliases returns the aliases that name the sender itself, and not a group

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,7 +43,7 @@ func (s *Service) admitHeartbeatKey(ctx context.Context, key alive.Key) (err err
 	s.opts.Projector.Read(func(v *view.View) {
 		isKnown := func(key alive.Key) bool {
 			g := v.Group(key.Group)
-			return g != nil && (id.MayBe(key.Candidate) || g.Candidates[key.Candidate] != nil)
+			return g != nil && (slices.Contains(id.Candidates, key.Candidate) || g.Candidates[key.Candidate] != nil)
 		}
 		if isKnown(key) || s.unjoined.add(id.Name, key, time.Now(), isKnown) {
 			return

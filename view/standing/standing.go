@@ -40,6 +40,10 @@ type Candidate struct {
 	// candidate must not contend, each with the operator's order as its reason.
 	StandBack map[string]string `json:"standBack,omitempty"`
 
+	// Leases has its components if they are Kubernetes Leases. By them, a process of the
+	// same pod tells it from its own predecessor.
+	Leases []string `json:"leases,omitempty"`
+
 	// Called rises when a transfer waits for a heartbeat of the candidate.
 	Called uint64 `json:"called,omitzero"`
 	// Job is set if the candidate has joined as a job. It is about its first component.
@@ -117,6 +121,9 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Health = cmp.Or(k.Rank, unknown)
 		if g.Policy.Election != policy.Managed && !g.IsChosen(k) {
 			s.Covered, s.StandBack = coveredComponents(g, k), standBackReasons(g, k)
+			if len(k.Components) > 0 && strings.HasPrefix(k.Components[0], "leases/") {
+				s.Leases = slices.Clone(k.Components)
+			}
 		}
 	}
 

@@ -30,9 +30,9 @@ func (r *Reporter) event(kind string, at time.Time, data object) object {
 	} else {
 		data["incarnation"] = r.member.known.incarnation
 	}
-	data["candidate"] = r.config.Candidate
+	data["candidate"] = r.member.name
 	return object{
-		"specversion": "1.0", "id": newID(), "source": "candidate/" + r.config.Candidate,
+		"specversion": "1.0", "id": newID(), "source": "candidate/" + r.member.name,
 		"type": "leadership." + kind + ".v1", "subject": subject, "time": at.UTC(), "data": data,
 	}
 }
@@ -52,12 +52,13 @@ func (m *member) send(ctx context.Context, events ...object) (ack, error) {
 
 func (m *member) join(ctx context.Context) error {
 	var s standing
-	if err := m.client.call(ctx, http.MethodGet, m.path, nil, &s); err != nil {
+	if err := m.client.call(ctx, http.MethodGet, m.path(), nil, &s); err != nil {
 		return err
 	}
 	if m.setPolicy(s.Policy); s.Policy.Election != external { // journald would name a leader that does not lead
 		return fmt.Errorf("the group %s has election: %s, and a Lease needs %s", m.config.Group, s.Policy.Election, external)
 	}
+	m.chooseName(ctx, &s)
 	var components []string
 	for _, r := range m.reporters {
 		components = append(components, r.config.Component)

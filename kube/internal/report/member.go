@@ -3,7 +3,6 @@ package report
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -13,18 +12,18 @@ import (
 
 const minRetry, maxRetry = 100 * time.Millisecond, 10 * time.Second
 
-// member is this process as a candidate of one group. A pod has one name and one
+// member is this process as a candidate of one group. It has one name and one
 // heartbeat there, so the reporters of all its Leases share a member.
 type member struct {
 	config Config // of its first election
 	client *client
-	path   string
 	wake   chan struct{}
 
 	// The other fields belong to the loop, or to the holder of mu after stopLoop.
 	mu       sync.Mutex
 	stopLoop func()
 
+	name      string
 	reporters []*Reporter
 	known     membership
 	policy    policy
@@ -39,9 +38,8 @@ func memberOf(c Config) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	path := "/v1/groups/" + url.PathEscape(c.Group) + "/candidates/" + url.PathEscape(c.Candidate)
-	m, _ := members.LoadOrStore(c.Getenv("JOURNALD_SERVER")+path, &member{
-		config: c, client: client, path: path, wake: make(chan struct{}, 1), stopLoop: func() {},
+	m, _ := members.LoadOrStore(c.Getenv("JOURNALD_SERVER")+pathOf(c.Group, c.Candidate), &member{
+		config: c, client: client, name: c.Candidate, wake: make(chan struct{}, 1), stopLoop: func() {},
 		known: membership{incarnation: newID()}, patience: minPatience,
 	})
 	return m.(*member), nil
@@ -113,16 +111,25 @@ func (m *member) sayFarewell(ctx context.Context, events []object) {
 }
 
 func (m *member) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		m.runAt(ctx, m.path())
+	}
+}
+
+// runAt returns when ctx ends, or the name changes.
+func (m *member) runAt(ctx context.Context, path string) {
 	var tasks wait.Group
 	defer tasks.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	standings := make(chan *standing)
-	follow := sync.OnceFunc(func() { tasks.Start(func() { m.follow(ctx, standings) }) })
+	follow := sync.OnceFunc(func() { tasks.Start(func() { m.follow(ctx, path, standings) }) })
 
 	for retry := time.Duration(0); ; {
 		err := m.step(ctx)
 		pause := time.Until(m.known.nextHeartbeat)
 		switch {
-		case ctx.Err() != nil:
+		case ctx.Err() != nil, path != m.path():
 			return
 		case err != nil:
 			if retry == 0 {
@@ -150,9 +157,9 @@ func (m *member) run(ctx context.Context) {
 }
 
 // follow only makes orders faster, since each heartbeat brings the standing too.
-func (m *member) follow(ctx context.Context, standings chan<- *standing) {
+func (m *member) follow(ctx context.Context, path string, standings chan<- *standing) {
 	wait.JitterUntilWithContext(ctx, func(ctx context.Context) {
-		err := m.client.stream(ctx, m.path+"/watch", standings)
+		err := m.client.stream(ctx, path+"/watch", standings)
 		m.config.Logger.V(2).Info("The stream of orders has ended", "error", err)
 	}, time.Second, 2, false)
 }

@@ -8,6 +8,7 @@ package report
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -64,10 +65,11 @@ func (r *Reporter) Lead(token uint64) {
 	r.signal()
 }
 
-// Successor returns the candidate that an order to yield has named, or "".
+// Successor returns the pod that an order to yield has named, or "".
 func (r *Reporter) Successor() string {
 	if order := r.order.Load(); order != nil {
-		return order.To
+		pod, _, _ := strings.Cut(order.To, leaseSeparator)
+		return pod
 	}
 	return ""
 }

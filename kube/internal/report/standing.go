@@ -24,6 +24,7 @@ type standing struct {
 	Policy      policy            `json:"policy"`
 	StandBack   map[string]string `json:"standBack"`
 	Called      uint64            `json:"called"`
+	Leases      []string          `json:"leases"`
 	Terms       []struct {
 		Component string `json:"component"`
 		Session   string `json:"session"`
@@ -84,6 +85,9 @@ func (m *member) setPolicy(p policy) {
 // apply follows the orders in a standing. It reports whether the journal agrees
 // with this process.
 func (m *member) apply(s *standing) (agrees bool) {
+	if s.Sequence >= m.known.sequence && m.isOfSibling(s) { // both have joined at the same moment
+		m.takeFurtherName()
+	}
 	isCurrent := s.Sequence >= m.known.sequence && s.Joined && s.Incarnation == m.known.incarnation
 	if agrees = isCurrent; isCurrent {
 		m.known.sequence = s.Sequence
@@ -167,7 +171,7 @@ func (m *member) renewKey(ctx context.Context) (_ *standing, err error) {
 	}
 	for range 2 {
 		key := object{"incarnation": m.known.incarnation, "revision": m.known.revision}
-		if err = m.client.call(ctx, http.MethodPut, m.path+"/alive?standing=true", key, &answer); err == nil {
+		if err = m.client.call(ctx, http.MethodPut, m.path()+"/alive?standing=true", key, &answer); err == nil {
 			m.known.revision, m.known.hasHadKey = answer.Revision, true
 			return &answer.Standing, nil
 		}
@@ -177,7 +181,13 @@ func (m *member) renewKey(ctx context.Context) (_ *standing, err error) {
 		}
 		// Only the process that has joined last takes the key from another.
 		if other := conflict.Found.Incarnation; other != "" && other != m.known.incarnation && m.known.hasHadKey {
-			return nil, fmt.Errorf("another elector reports as %s in the group %s", m.config.Candidate, m.config.Group)
+			var s standing
+			if err := m.client.call(ctx, http.MethodGet, m.path(), nil, &s); err != nil || m.isOfSibling(&s) {
+				return &s, err
+			}
+			if s.Incarnation != m.known.incarnation {
+				return nil, fmt.Errorf("another elector reports as %s in the group %s", m.name, m.config.Group)
+			}
 		}
 		m.known.revision = conflict.Found.Revision
 	}

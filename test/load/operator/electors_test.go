@@ -99,6 +99,33 @@ func TestSeveralLeasesInAPod(t *testing.T) {
 	r.requireTrueHistory()
 }
 
+func TestSeveralProcessesInAPod(t *testing.T) {
+	t.Parallel()
+	r := newReported(t, 1, true)
+	sidecars, tokens, env := *r.deployment, map[string][]string{}, r.env
+	r.env = func(pod string) []string {
+		tokens[pod] = env(pod)
+		return tokens[pod]
+	}
+	sidecars.env = func(pod string) []string { return tokens[pod] }
+	mail := &reported{&sidecars, r.Journal, r.namespace + "/leases/mail"}
+
+	leader := r.awaitLeader(r.join(plain))
+	sidecar := mail.start(plain + " -name mail")
+	r.await("get leaders "+r.namespace, "leases/mail", "confirmed", leader.name+":lease:mail")
+	standby := r.join(plain)
+	mail.start(plain + " -name mail")
+	r.await("get candidates "+r.namespace, standby.name+":lease:mail", "pass")
+
+	r.Run("drain", leader.name, "--reason", "test", "--timeout", "1m")
+	require.Zero(t, leader.exitCode())
+	require.Zero(t, sidecar.exitCode())
+	r.await("get leaders "+r.namespace, "leases/mail", "confirmed", standby.name)
+	r.awaitLeader(standby)
+	r.requireTrueHistory()
+	mail.requireTrueHistory()
+}
+
 func TestManagerThatFails(t *testing.T) {
 	t.Parallel()
 	r := newReported(t, 1, true)

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -85,7 +86,7 @@ func (r *reported) requireTrueHistory() {
 	require.NoError(r.t, json.Unmarshal([]byte(r.Run("history", r.subject, "-o", "json")), &history))
 	var recorded, truth []string
 	for _, term := range slices.Backward(history) {
-		pod, _, _ := strings.Cut(term.Candidate, "_")
+		pod, _, _ := strings.Cut(podname.Of(term.Candidate), "_")
 		recorded = append(recorded, pod)
 	}
 	for _, pod := range r.leaders() {
