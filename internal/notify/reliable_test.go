@@ -99,6 +99,19 @@ func TestAllClearNamesTheLeaderAndTheDowntime(t *testing.T) {
 	require.Regexp(t, `^alert NoLeader is resolved\. web-2 has led since .* Nobody led for `, resolved.Text)
 }
 
+func TestFailureIsToldOnce(t *testing.T) {
+	t.Parallel()
+	hook := newReceiver(t, "hook", config.Webhook)
+	hook.Events = []string{config.AlertEvents}
+	c := settings(t, hook)
+	c.Defaults.Policy.LeaderlessAfter = policy.Duration(time.Second)
+	i := start(t, c)
+	i.elect("demo", "web-1")
+	i.publish(event("demo", "web", revoke("web-1", "failed: no such table")))
+	raised := hook.accepted(1)[0].Text
+	require.Equal(t, 1, strings.Count(raised, "no such table"), raised)
+}
+
 func TestLateCauseReachesAWaitingNotification(t *testing.T) {
 	t.Parallel()
 	hook := newReceiver(t, "hook", config.Webhook)

@@ -63,7 +63,10 @@ func (n *notification) explain(a *why.Answer) {
 		return
 	}
 	a.Points = slices.DeleteFunc(a.Points, func(p why.Point) bool {
+		_, failure, hasFailed := strings.Cut(n.Reason, " failed: ")
 		switch {
+		case hasFailed && strings.HasSuffix(p.Says, ": "+failure+"."):
+			return true
 		case n.Alert == noLeader && p.About == "leader":
 			return len(p.Records) == 0 // it only says that nobody leads
 		case n.Alert == noLeader && p.About == "downtime":
