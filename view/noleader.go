@@ -98,7 +98,7 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 func (d *decider) leaderlessSince() time.Time {
 	c := d.component
 	since := c.LeaderlessSince
-	if !d.group.isSuccessorOverdue(c) {
+	if !d.group.isSuccessorOverdue(c) && !d.hasLapsedBeforeWork() {
 		since = time.Time{}
 	}
 
@@ -113,6 +113,12 @@ func (d *decider) leaderlessSince() time.Time {
 
 	// There may have been a leader while the election was not observed.
 	return maxTime(maxTime(since, c.Vacancy().NeededSince), d.group.lastUnobservedTime(c))
+}
+
+// hasLapsedBeforeWork reports whether the gap is older than the open term, whatever confirm has arrived since.
+func (d *decider) hasLapsedBeforeWork() bool {
+	t := d.component.Term
+	return t != nil && d.group.has(feature.Failures) && t.HasLapsed() && t.Began == 0 && !d.leaseExpiredSince().IsZero()
 }
 
 // lapseSince returns the time from which the expired lease of the open term counts, or zero. That is
