@@ -15,6 +15,7 @@ import (
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -54,12 +55,13 @@ func readNumber(t *testing.T, variable string, defaultNumber uint64) uint64 {
 	return n
 }
 
-// faultTest is a managed group with three candidates, and random faults.
+// faultTest is a managed group with three Go candidates, up to four callers, and random faults.
 type faultTest struct {
 	*testing.T
 	*simulation
 	random  *rand.Rand
 	workers []*worker // the current process of each candidate
+	callers []*caller // likewise, for those that use the route campaign
 	history *history
 }
 
@@ -70,6 +72,9 @@ func newFaultTest(t *testing.T, seed uint64) *faultTest {
 	f.simulation = newSimulation(t, managedPolicy())
 	for i := range 3 {
 		f.workers = append(f.workers, f.startWorker(fmt.Sprintf("c%d", i)))
+	}
+	for i := range f.random.IntN(7) - 2 {
+		f.callers = append(f.callers, f.startCaller(fmt.Sprintf("h%d", i), components[i%2]))
 	}
 	return f
 }
@@ -194,27 +199,64 @@ func (f *faultTest) play() {
 			return t != nil && t.Confirmed
 		})
 	}
+	f.requireWork()
 	f.history.check(f.T)
 }
 
 // checkHolders fails the test if two processes hold a component.
 func (f *faultTest) checkHolders() {
 	for _, name := range components {
-		var holders []string
-		for _, w := range f.workers {
-			if w.holdsComponent(name) {
-				holders = append(holders, w.name)
-			}
-		}
+		holders := f.holdersOf(name)
 		require.LessOrEqual(f.T, len(holders), 1, "%s is held by %v", name, holders)
 	}
 }
 
-func (f *faultTest) randomWorker() *worker { return f.workers[f.random.IntN(len(f.workers))] }
+func (f *faultTest) holdersOf(component string) (holders []string) {
+	for _, w := range f.workers {
+		if w.holdsComponent(component) {
+			holders = append(holders, w.name)
+		}
+	}
+	for _, c := range f.callers {
+		if c.component == component && c.heldEpoch() != 0 {
+			holders = append(holders, c.name)
+		}
+	}
+	return holders
+}
+
+// requireWork fails the test if a leader only exists in the journal.
+func (f *faultTest) requireWork() {
+	for _, name := range components {
+		works := wait.For{AtMost: 3 * time.Minute, Every: time.Second}.Holds(func() bool { return len(f.holdersOf(name)) == 1 })
+		require.True(f.T, works, "nobody works for %s", name)
+	}
+}
+
+// victim is a process of either kind.
+type victim struct {
+	name   string
+	client *testClient
+}
+
+func (f *faultTest) victims() (all []victim) {
+	for _, w := range f.workers {
+		all = append(all, victim{w.name, w.client})
+	}
+	for _, c := range f.callers {
+		all = append(all, victim{c.name, c.client})
+	}
+	return all
+}
+
+func (f *faultTest) randomWorker() victim {
+	all := f.victims()
+	return all[f.random.IntN(len(all))]
+}
 
 // causeFault causes or ends one random fault.
 func (f *faultTest) causeFault() {
-	kind := f.random.IntN(16)
+	kind := f.random.IntN(16 + 2*len(f.callers))
 	f.update(func() { f.logf("fault %d", kind) })
 	switch kind {
 	case 0: // kill -9, and a new process with the same name
@@ -252,11 +294,16 @@ func (f *faultTest) causeFault() {
 		f.publish("", &journal.Policy{Policy: p, Order: journal.Order{Actor: "alice", Reason: "random fault"}})
 	case 14, 15: // a candidate's process is frozen for a while
 		f.randomWorker().client.freeze(time.Duration(f.random.IntN(60_000)) * time.Millisecond)
+	default:
+		f.disturbCaller()
 	}
 }
 
 func (f *faultTest) endFaults() {
-	for _, w := range f.workers {
+	for _, c := range f.callers {
+		c.calm()
+	}
+	for _, w := range f.victims() {
 		w.client.reconnect()
 		w.client.thaw()
 	}

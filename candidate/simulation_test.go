@@ -28,17 +28,18 @@ type simulation struct {
 	t     *testing.T
 	start time.Time
 
-	mu         sync.Mutex
-	core       *sim.Instance
-	policy     policy.Policy
-	journal    sim.Log
-	verdicts   map[uint64]view.Result
-	heartbeats *sim.Heartbeats
-	clockSkew  time.Duration // of the log
-	paused     bool          // the core is not polled
-	pollTimer  *time.Timer
-	log        []string
-	changed    chan struct{} // closed and replaced at every change
+	mu          sync.Mutex
+	core        *sim.Instance
+	policy      policy.Policy
+	journal     sim.Log
+	verdicts    map[uint64]view.Result
+	heartbeats  *sim.Heartbeats
+	bucketsLost uint64
+	clockSkew   time.Duration // of the log
+	paused      bool          // the core is not polled
+	pollTimer   *time.Timer
+	log         []string
+	changed     chan struct{} // closed and replaced at every change
 }
 
 // newSimulation returns a simulation with one group.
@@ -80,6 +81,7 @@ func (s *simulation) check(err error) {
 
 // loseBucket deletes all heartbeats, as the loss of the servers does.
 func (s *simulation) loseBucket() {
+	s.bucketsLost++
 	s.heartbeats = sim.NewHeartbeats(group)
 	s.core.Watch(s.heartbeats)
 }

@@ -24,6 +24,7 @@ type Join struct {
 	Priority    int               `json:"priority,omitzero"` // higher first
 	Labels      map[string]string `json:"labels,omitempty"`
 	Managed     bool              `json:"managed,omitzero"` // asks for a managed election in a new group
+	Renews      bool              `json:"renews,omitzero"`  // begins a full lease for its open terms
 
 	// StopWithin is the time that its work may need to stop, if that exceeds the policy's lease.releaseWithin.
 	StopWithin policy.Duration `json:"stopWithin,omitzero"`

@@ -246,6 +246,9 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
 		l.candidateSeen(g, d.Candidate, d.Incarnation)
+		if d.Renews {
+			l.restartLease(l.leaseOf(g, d.Candidate, d.Incarnation))
+		}
 	case *journal.Health:
 		l.candidateSeen(g, d.Candidate, d.Incarnation)
 	case *journal.Grant:
@@ -358,6 +361,9 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 
 	for _, lease := range l.leases[key] {
 		if lease.holder.Incarnation == h.Incarnation {
+			if h.Until == 0 && lease.ownsHeartbeatKey && previous.Incarnation != h.Incarnation {
+				l.keyRegained(lease)
+			}
 			l.handleHolderHeartbeat(lease, h, at)
 		} else {
 			l.handleOtherIncarnationHeartbeat(lease, h, previous, at)

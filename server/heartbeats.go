@@ -41,7 +41,7 @@ func (s *Server) putHeartbeat(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	request, err := readHeartbeat(w, r)
+	request, err := readObject[api.Heartbeat](w, r, maxHeartbeatSize, func(err error) error { return service.InvalidHeartbeat(err) })
 	if err != nil {
 		return err
 	}
@@ -54,32 +54,32 @@ func (s *Server) putHeartbeat(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// readHeartbeat decodes the request body. Unknown members are an error.
-func readHeartbeat(w http.ResponseWriter, r *http.Request) (*api.Heartbeat, error) {
+// readObject decodes a small request body. Unknown members are an error.
+func readObject[T any](w http.ResponseWriter, r *http.Request, limit int64, invalid func(error) error) (*T, error) {
 	if format, err := bodyFormat(r.Header.Get("Content-Type")); err != nil || format != formatAuto {
 		return nil, api.NewError(http.StatusUnsupportedMediaType, "media-type",
 			"the content type is not JSON; send application/json in UTF-8")
 	}
 
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxHeartbeatSize))
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return nil, api.NewError(http.StatusRequestEntityTooLarge, "too-large",
-			"the body has more than 4 KiB; a heartbeat is small")
+			fmt.Sprintf("the body has more than %d KiB", limit>>10))
 	}
 	if err != nil {
 		return nil, incompleteBody(err)
 	}
 
-	var request api.Heartbeat
+	var request T
 	if err := json.Unmarshal(text, &request, json.RejectUnknownMembers(true)); err != nil {
-		return nil, service.InvalidHeartbeat(decodingError(err))
+		return nil, invalid(decodingError[T](err))
 	}
 	return &request, nil
 }
 
-// decodingError returns the error for a body that is not a heartbeat. It names
+// decodingError returns the error for a body that is not a T. It names
 // the wrong member.
-func decodingError(err error) *journal.FieldError {
+func decodingError[T any](err error) *journal.FieldError {
 	semantic, ok := errors.AsType[*json.SemanticError](err)
 	if !ok {
 		return &journal.FieldError{Field: "body", Problem: shortform.NotJSONText(err)}
@@ -88,7 +88,7 @@ func decodingError(err error) *journal.FieldError {
 	member, kind := strings.TrimPrefix(string(semantic.JSONPointer), "/"), semantic.JSONKind
 	switch {
 	case errors.Is(err, json.ErrUnknownName):
-		known := nearest.Members(reflect.TypeFor[api.Heartbeat]())
+		known := nearest.Members(reflect.TypeFor[T]())
 		return &journal.FieldError{Field: member, Problem: "is unknown" + nearest.Choice(member, known)}
 	case member == "":
 		return &journal.FieldError{

@@ -132,6 +132,9 @@ func TestAnswersConformToOpenAPI(t *testing.T) {
 		{"GET", component, "/v1/groups/flink/components/rest", "", 200},
 		{"GET", "/v1/groups", "/v1/groups", "", 200},
 		{"POST", "/v1/groups/{group}/include", "/v1/groups/flink/include", `{"candidate":"jm-2","actor":"a","reason":"r"}`, 201},
+		{"POST", component + "/campaign", "/v1/groups/new/components/web/campaign", `{"candidate":"a","incarnation":"1"}`, 200},
+		{"POST", component + "/campaign", "/v1/groups/new/components/web/campaign", `{"candidate":"b","incarnation":"1"}`, 200},
+		{"POST", component + "/resign", "/v1/groups/new/components/web/resign", `{"candidate":"a","incarnation":"1"}`, 200},
 		{"POST", "/-/reload", "/-/reload", "", 409},
 	} {
 		a := h.do(c.method, c.target, "", c.body)

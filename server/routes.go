@@ -27,7 +27,9 @@ func (rt *route) isStream() bool {
 	return strings.HasSuffix(rt.path, "/watch") || rt.path == "/v1/replay"
 }
 
-func (rt *route) isHeartbeat() bool { return strings.HasSuffix(rt.path, "/alive") }
+func (rt *route) isHeartbeat() bool {
+	return strings.HasSuffix(rt.path, "/alive") || strings.HasSuffix(rt.path, "/campaign")
+}
 
 // routes returns every route of the API. Tests check this table against
 // openapi.json and the documentation.
@@ -53,6 +55,8 @@ func (s *Server) routes() []route {
 		{"GET", component + "/leader/watch", s.watchLeader, requiredRight{access.Read, namedGroup}},
 		{"GET", component + "/history", s.getHistory, requiredRight{access.Read, namedGroup}},
 		{"GET", component + "/why", s.getWhy, requiredRight{access.Read, namedGroup}},
+		{"POST", component + "/campaign", s.postCampaign, requiredRight{access.Speak, eachEvent}},
+		{"POST", component + "/resign", s.postResign, requiredRight{access.Speak, eachEvent}},
 
 		// Orders of operators.
 		{"POST", component + "/transfer", s.orderHandler("transfer"), requiredRight{access.Order, namedGroup}},

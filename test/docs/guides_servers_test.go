@@ -103,3 +103,20 @@ func TestBackup(t *testing.T) {
 	s.Follow(page(t, "operations/backup", "Damaged files"))
 	s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
 }
+
+// One example hands over to the other in a drain, and both resign when they are stopped.
+func TestAnyLanguage(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Follow(page(t, "guides/any-language"))
+
+	s.Link(root + "examples")
+	s.Start("python3 examples/python/candidate.py shop beat py >py.log")
+	s.Await("grep -om1 works py.log", "works")
+	s.Start("node examples/node/candidate.mjs shop beat js >js.log")
+	s.Await("journald get candidates shop | grep -o js", "js")
+	require.Contains(t, s.Run("journald drain py --reason update"), "js")
+	s.Await("grep -om1 works js.log", "works")
+	follow(s, "kill %3", "kill %2")
+	require.Equal(t, 2, strings.Count(s.Run("journald get events shop"), " leave "))
+}

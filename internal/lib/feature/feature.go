@@ -46,6 +46,7 @@ const (
 	RenamedHolder Feature = 6 // a session whose holder is renamed keeps its attempts, and is not stopping
 	DroppedOrders Feature = 6 // rule OrderDropped
 	ClockSteps    Feature = 6 // rule ClockStep
+	RenewingJoins Feature = 6 // rule RenewingJoin
 	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
 
 	Failures         Feature = 6 // rules Failure, CrashLoop and Regrant, and NoLeader counts all downtime

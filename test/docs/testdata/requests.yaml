@@ -25,6 +25,12 @@ GET /v1/export: {query: "?to=seq:3"}
 PUT /v1/groups/{group}/candidates/{candidate}/alive:
   body: '{"incarnation": "1", "revision": 0}'
 GET /v1/groups/{group}/candidates/{candidate}/watch: {options: -N}
+POST /v1/groups/{group}/components/{component}/campaign:
+  path: /v1/groups/jobs/components/mailer/campaign
+  body: '{"candidate": "mailer-1", "incarnation": "7f3a", "address": "http://mailer-1:8080"}'
+POST /v1/groups/{group}/components/{component}/resign:
+  path: /v1/groups/jobs/components/mailer/resign
+  body: '{"candidate": "mailer-1", "incarnation": "7f3a"}'
 GET /v1/groups/{group}/components/{component}/leader/watch: {options: -N}
 POST /v1/groups/{group}/components/{component}/schedule:
   body: '{"at": "2100-01-01T02:00:00Z", "actor": "alice", "reason": "new disk"}'

@@ -6,6 +6,8 @@ guides/agent.md:
   Start the server: [test/docs.TestAgent]
   Start an agent: [test/docs.TestAgent]
   A program with its own election: [test/docs.TestAgent]
+guides/any-language.md:
+  Try it: [test/docs.TestAnyLanguage]
 guides/audit.md:
   Keep a checkpoint and verify: [test/docs.TestAudit]
 guides/druid.md:

@@ -1,0 +1,130 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service/campaign"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Campaign takes part in an election on behalf of the sender.
+func (s *Service) Campaign(ctx context.Context, key Key, request *api.Campaign) (*api.CampaignResult, error) {
+	instance := &campaignInstance{service: s}
+	election := campaign.Election{Instance: instance, Group: key.Group, Component: key.Component}
+	if err := s.admitCampaign(ctx, election, request); err != nil {
+		return nil, err
+	}
+	defer instance.watch(key, request.Candidate)()
+
+	answer, err := election.Campaign(ctx, request)
+	// A lease rests on the heartbeats alone. All other answers are only as good as the view.
+	if err != nil || !answer.Leads {
+		if stale := s.StaleViewError(); stale != nil {
+			return nil, stale
+		}
+	}
+	return answer, err
+}
+
+// Resign ends a campaign.
+func (s *Service) Resign(ctx context.Context, key Key, r *api.Resignation) error {
+	election := campaign.Election{Instance: &campaignInstance{service: s}, Group: key.Group, Component: key.Component}
+	if err := s.admitCampaign(ctx, election, &api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}); err != nil {
+		return err
+	}
+	if s.currentCandidateState(key.Group, r.Candidate).Incarnation != r.Incarnation {
+		if err := s.AwaitJournalEnd(ctx); err != nil {
+			return err
+		}
+	}
+	return election.Resign(ctx, r)
+}
+
+func (s *Service) admitCampaign(ctx context.Context, e campaign.Election, request *api.Campaign) error {
+	if err := e.Check(request); err != nil {
+		return err
+	}
+	control, id := s.opts.Access(), access.FromContext(ctx)
+	if control != nil && id != nil && control.Rules.Allow(id, access.Publish, e.Group, allComponents) == nil {
+		maySpeak := control.Rules.Allow(id, access.Speak, e.Group, e.Component) != nil
+		if !maySpeak || !id.MayBe(request.Candidate) {
+			problem := Forbidden(id, access.Speak, request.Candidate+" in "+ScopeText(e.Group, e.Component))
+			if maySpeak {
+				problem.Detail += OtherCandidateHint(request.Candidate)
+			}
+			return problem
+		}
+	}
+	if err := s.checkWritable(); err != nil || s.opts.Projector.Status().CaughtUp {
+		return err
+	}
+	return s.AwaitCurrentView(ctx)
+}
+
+// campaignInstance implements [campaign.Instance] for one request.
+type campaignInstance struct {
+	service       *Service
+	subscriber    *candidateSubscriber
+	topic         *leaderTopic
+	leaderChanged <-chan struct{}
+}
+
+func (i *campaignInstance) watch(key Key, candidate string) (stop func()) {
+	s := i.service
+	s.opts.Projector.Read(func(v *view.View) { i.subscriber = s.subscriptions.subscribe(v, key.Group, candidate) })
+	i.topic = s.leaderTopics.subscribe(key)
+	s.refreshLeader(key, i.topic)
+	return func() {
+		s.subscriptions.unsubscribe(i.subscriber)
+		s.leaderTopics.unsubscribe(key)
+	}
+}
+
+func (i *campaignInstance) Read(read func(*view.View, view.Liveness)) {
+	if topics := i.service.leaderTopics; i.topic != nil {
+		topics.mu.Lock()
+		i.leaderChanged = i.topic.changed
+		topics.mu.Unlock()
+	}
+	i.service.opts.Projector.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) { read(v, live) })
+}
+
+func (i *campaignInstance) Reach(ctx context.Context, sequence uint64) bool {
+	return i.service.opts.Projector.Wait(ctx, sequence) == nil
+}
+
+func (i *campaignInstance) AwaitChange(ctx context.Context) bool {
+	select {
+	case <-i.subscriber.changed:
+	case <-i.leaderChanged:
+	case <-ctx.Done():
+	case <-i.service.streamsCtx.Done():
+		return false
+	}
+	return ctx.Err() == nil
+}
+
+// campaignEventSize is about the size of a stored event, for the check of the free space.
+const campaignEventSize = 1 << 10
+
+func (i *campaignInstance) Submit(ctx context.Context, events ...journal.Event) ([]api.Ack, error) {
+	batch := &Batch{Events: events, Size: len(events) * campaignEventSize}
+	return i.service.Submit(ctx, batch, Wait{Until: WaitApplied, Timeout: i.service.CatchUpTimeout})
+}
+
+func (i *campaignInstance) Renew(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error) {
+	revision, err := i.service.opts.Alive.Renew(ctx, key, beat, revision)
+	if _, isConflict := errors.AsType[*alive.Conflict](err); err == nil || isConflict {
+		return revision, err
+	}
+	problem := api.NewError(http.StatusServiceUnavailable, "unavailable", "the lease can't be renewed now; try again, or ask another instance")
+	problem.Cause = err
+	return 0, problem
+}

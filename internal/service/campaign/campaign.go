@@ -1,0 +1,213 @@
+// Package campaign follows the protocol of managed elections on behalf of a
+// client that only repeats one request. It turns that request into the events
+// and heartbeats that a Go candidate would send.
+//
+// Nothing is kept between two requests. What a candidate must remember travels
+// in a cursor, which the client returns with its next request. ADR 37 has the
+// argument that lost, repeated and late requests are safe.
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Instance is the journald that has received a request.
+type Instance interface {
+	// Read passes the view, which may lag by any time.
+	Read(read func(*view.View, view.Liveness))
+	// Reach reports whether the view has got a record before ctx has ended.
+	Reach(ctx context.Context, sequence uint64) bool
+	// AwaitChange reports whether the candidate or its component may have
+	// changed since the last Read, before ctx has ended.
+	AwaitChange(ctx context.Context) bool
+	// Submit stores events, and returns when the view has them.
+	Submit(ctx context.Context, events ...journal.Event) ([]api.Ack, error)
+	// Renew is [alive.Bucket.Renew]. Its error wraps any conflict.
+	Renew(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error)
+}
+
+// Election is a component, as one instance serves it.
+type Election struct {
+	Instance
+	Group, Component string
+}
+
+const (
+	// moment is the wait for something that is under way: a record, or the end
+	// of the client's work.
+	moment = 250 * time.Millisecond
+	// decisionWait is the wait for journald's reaction to a join.
+	decisionWait = time.Second
+)
+
+// call is one request in progress.
+type call struct {
+	Election
+	api.Campaign
+	last, next cursor
+	state
+
+	joinedAt     time.Time // zero unless this call has joined
+	isNewest     bool      // no other request has used its cursor
+	isChallenged bool      // it may be an old one, so the client must ask again
+	endedUpTo    uint64    // the lease does not cover terms up to this epoch
+	deferredTo   [3]uint64 // see namesakeMark
+	ended        error     // what the next request will be refused with
+	warning      string
+}
+
+// Campaign answers a request that has passed [Election.Check].
+func (e Election) Campaign(ctx context.Context, request *api.Campaign) (*api.CampaignResult, error) {
+	c := &call{Election: e, Campaign: *request}
+	c.Address = cmp.Or(c.Address, c.Candidate)
+	if err := c.begin(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.releaseIfStopped(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.renew(ctx); err != nil {
+		return nil, err
+	}
+	c.reportHealth(ctx)
+
+	for {
+		if err := c.confirm(ctx); err != nil {
+			return nil, err
+		}
+		if c.hasNews() || !c.awaitChange(ctx, c.waitsUntil()) {
+			return c.answer(), nil
+		}
+		c.ended = c.look()
+	}
+}
+
+// begin reads the cursor, and a view that is no older than it if that comes soon.
+func (c *call) begin(ctx context.Context) (err error) {
+	if c.last, err = c.parseCursor(); err != nil {
+		return Invalid(err)
+	}
+	c.next = cursor{told: c.last.told, at: time.Now()}
+
+	ctx, cancel := context.WithTimeout(ctx, moment)
+	defer cancel()
+	if !c.Reach(ctx, c.last.sequence) {
+		c.last.revision = 0 // this instance lags, or the journal was replaced; a join settles both
+	}
+	err = c.look()
+	if c.Cursor == "" {
+		c.last.sequence = c.sequence
+	}
+	if c.Cursor == "" && c.isMember {
+		c.warning = "without a cursor this counts as a copy of the first request, and reports neither health nor a stop"
+	}
+	return err
+}
+
+func (c *call) awaitChange(ctx context.Context, until time.Time) bool {
+	ctx, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+	return ctx.Err() == nil && c.AwaitChange(ctx)
+}
+
+// obstacle returns why the caller must not work for the open term, or "".
+func (c *call) obstacle() string {
+	switch t := c.term; {
+	case c.ended != nil:
+		return c.ended.Error()
+	case c.isChallenged:
+		return "its last answer is old; ask again"
+	case !c.isMember || (t == nil && c.namesakeEpoch != 0):
+		return "another process has the name " + c.Candidate + "; this one waits until that has ended"
+	case c.Epoch != 0 && (t == nil || t.Epoch != c.Epoch):
+		return "its term has ended"
+	case t == nil && c.leader != nil:
+		return c.leader.Candidate + " leads"
+	case t == nil:
+		return "it has not been elected"
+	case t.Yield != nil:
+		return "it must yield: " + t.Yield.Reason
+	case c.next.revision == 0 || t.Stopped != 0 || t.Incarnation != c.holder || t.Epoch <= c.endedUpTo:
+		return "its lease has ended"
+	case c.hasStopped():
+		return "it has stopped its work"
+	}
+	return ""
+}
+
+func (c *call) leads() bool { return c.obstacle() == "" && c.term.Confirmed }
+
+// hasStopped reports whether the client knows of its term, and does not work
+// for it. Without the cursor, a late request from before the term would look the same.
+func (c *call) hasStopped() bool { return c.term != nil && c.Epoch == 0 && c.last.told == c.term.Epoch }
+
+// hasNews reports whether the client must hear of the state at once.
+func (c *call) hasNews() bool {
+	switch {
+	case c.isChallenged || c.ended != nil:
+		return true
+	case c.Epoch != 0:
+		return c.last.leads && !c.leads()
+	case !c.isMember:
+		return c.hasNamesakeChanged()
+	}
+	// Only a new request is a sign of life, since the sender of a waiting one may be gone.
+	return c.term != nil || c.called > c.last.sequence || c.leaderSince > c.last.sequence
+}
+
+// interval returns the time from one request to the next.
+func (c *call) interval() time.Duration {
+	every := min(time.Duration(c.policy.Lease.RenewEvery), time.Duration(c.policy.Health.StaleAfter)/3, c.lease()/3)
+	switch {
+	case c.leads():
+		return policy.HolderInterval(every)
+	case c.Epoch != 0 || c.isAwaited:
+		return min(moment, every)
+	}
+	return every
+}
+
+// waitsUntil returns the time at which a request without news is answered.
+func (c *call) waitsUntil() time.Time {
+	wait := min(time.Duration(c.WaitMs)*time.Millisecond, c.interval())
+	switch {
+	case c.leads():
+		// The client works on its last answer meanwhile. That must get no older
+		// than with requests that don't wait, so a retry does not wait at all.
+		wait = min(wait, c.interval()/2, c.interval()-c.cursorAge())
+	case c.WaitMs == 0 && c.isVacant && !c.joinedAt.IsZero():
+		wait = min(decisionWait, c.interval())
+	}
+	return c.next.at.Add(wait)
+}
+
+// cursorAge compares the clocks of two instances, so safety must not depend on it.
+func (c *call) cursorAge() time.Duration { return c.next.at.Sub(c.last.at).Abs() }
+
+func (c *call) answer() *api.CampaignResult {
+	a := &api.CampaignResult{Leads: c.leads(), Leader: c.leader, Reason: c.obstacle(), Warning: c.warning}
+	if a.Leads {
+		a.Epoch, a.ValidForMs = c.term.Epoch, validity(c.next.lease).Milliseconds()
+	}
+	if isUrgent := !a.Leads && c.hasNews(); c.WaitMs == 0 && !isUrgent {
+		a.AskAgainInMs = max(c.interval()-time.Since(c.next.at), 0).Milliseconds()
+	}
+
+	if c.term != nil && c.Epoch == 0 && !c.isChallenged {
+		c.next.told = c.term.Epoch
+	}
+	c.next.sequence, c.next.leads = c.sequence, a.Leads
+	a.Cursor = c.formatCursor(c.next)
+	return a
+}
+
+// validity returns the part of a lease in which work may run. The rest is for stopping it.
+func validity(lease time.Duration) time.Duration { return lease / 3 * 2 }

@@ -1,0 +1,161 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// checkName is the health check of which each request is a run.
+const checkName = "self"
+
+func (c *call) event(data journal.Data) journal.Event {
+	e := journal.Event{
+		ID: uuid.NewString(), Source: journal.SourceOf(&journal.Leave{Candidate: c.Candidate}),
+		Group: c.Group, Time: time.Now().UTC(), Data: data,
+	}
+	if journal.SessionOf(data) != "" {
+		e.Component = c.Component
+	}
+	return e
+}
+
+// submit stores events, and reads the state after them.
+func (c *call) submit(ctx context.Context, events ...journal.Event) error {
+	if _, err := c.Submit(ctx, events...); err != nil {
+		return err
+	}
+	return c.look()
+}
+
+func (c *call) joinData() *journal.Join {
+	join := &journal.Join{
+		Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Components: []string{c.Component},
+		Address: c.Address, Priority: c.Priority, Managed: true, Renews: true, Defers: true, Lapsed: max(c.lapsedEpoch, c.endedUpTo),
+	}
+	if c.Host != "" {
+		join.Labels = map[string]string{journal.HostLabel: c.Host}
+	}
+	return join
+}
+
+// join makes the caller a candidate with a full lease, unless a namesake has been elected meanwhile.
+func (c *call) join(ctx context.Context) error {
+	before, join := c.state, c.joinData()
+	events := []journal.Event{c.event(join)}
+	if !c.isMember {
+		events = append(events, c.event(c.healthRun()))
+	}
+	c.joinedAt = time.Now()
+	acks, err := c.Submit(ctx, events...)
+	if err == nil {
+		err = c.look()
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.isMember && (acks[0].Verdict != view.Applied || c.holder != join.Incarnation):
+		return unavailable("the name has changed hands during this request; try again")
+	}
+
+	for c.policy.Election != policy.Managed { // a new group gets its policy after its first join
+		if !c.awaitChange(ctx, c.joinedAt.Add(decisionWait)) {
+			return unavailable("no instance of journald has set up the group yet; try again")
+		}
+		if err := c.look(); err != nil {
+			return err
+		}
+	}
+	if before.check.Run != 0 && c.check.Run != 0 && c.joined == acks[0].Sequence {
+		// A resignation has overtaken this request, whose join has undone it. A forgotten candidate would have no check.
+		return c.submit(ctx, c.event(&journal.Leave{Candidate: c.Candidate, Incarnation: c.holder, Reason: "shutdown"}))
+	}
+	return nil
+}
+
+func (c *call) releaseIfStopped(ctx context.Context) error {
+	if !c.hasStopped() {
+		return nil
+	}
+	reason := "resigned"
+	switch {
+	case c.term.Yield != nil:
+		reason = "yielded"
+	case !c.last.leads || c.cursorAge() > c.last.lease/2:
+		reason = "lost"
+	}
+	return c.submit(ctx, c.event(&journal.Release{Session: c.term.Session, Reason: reason}))
+}
+
+// confirm publishes the address of a term that the caller may work for.
+func (c *call) confirm(ctx context.Context) error {
+	if c.obstacle() != "" {
+		return nil
+	}
+	hasMoved := c.isNewest && c.published != "" && c.published != c.Address
+	if c.term.Confirmed && !hasMoved {
+		return nil
+	}
+	c.isNewest = false // a later request may have another address
+	confirm := &journal.Confirm{Session: c.term.Session, Candidate: c.Candidate, Address: c.Address, Attempt: 1}
+	for _, a := range c.term.Attempts {
+		confirm.Attempt = max(confirm.Attempt, a.Attempt+1)
+	}
+	return c.submit(ctx, c.event(confirm))
+}
+
+func (c *call) healthRun() *journal.Health {
+	run := &journal.Health{Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Check: checkName, Status: "pass", Run: c.check.Run + 1}
+	if c.Unhealthy != "" {
+		run.Status, run.Reason = "fail", asReason(c.Unhealthy)
+	}
+	return run
+}
+
+// asReason makes any text fit into an event, so that a stack trace does not get a renewal refused.
+func asReason(text string) string { return errtext.Reason(errors.New(text)) }
+
+// reportHealth stores a run until the candidate's rank agrees with it. A late or
+// repeated request is no run. A leader keeps its lease if the journal is
+// unavailable, and its next request reports again.
+func (c *call) reportHealth(ctx context.Context) {
+	run := c.healthRun()
+	if !c.isNewest || c.Cursor == "" || (c.rank == run.Status && c.check.Status == run.Status) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, c.interval()))
+	defer cancel()
+	if _, err := c.Submit(ctx, c.event(run)); err != nil {
+		c.warning = "the journal has not acknowledged the health report"
+	}
+}
+
+// Resign releases the term of an incarnation, and ends its campaign for good.
+// So a late copy can end no later term. The view must have the caller's join.
+func (e Election) Resign(ctx context.Context, r *api.Resignation) (err error) {
+	c := &call{Election: e, Campaign: api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}}
+	leave := &journal.Leave{Candidate: r.Candidate, Incarnation: r.Incarnation, Reason: asReason(cmp.Or(r.Reason, "shutdown"))}
+	e.Read(func(v *view.View, _ view.Liveness) {
+		if g := v.Group(e.Group); g != nil && g.Candidates[r.Candidate] != nil {
+			c.readCandidate(g.Candidates[r.Candidate])
+			err = c.checkComponent(g.Candidates[r.Candidate])
+		}
+	})
+	if !c.isMember {
+		return nil
+	}
+	if err == nil {
+		leave.Incarnation = c.holder
+		_, err = e.Submit(ctx, c.event(leave))
+	}
+	return err
+}

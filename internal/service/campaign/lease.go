@@ -1,0 +1,93 @@
+package campaign
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// maxLostAnswers is the number of the caller's own heartbeats that one renewal follows.
+const maxLostAnswers = 8
+
+// renew renews the caller's lease, and sets next.revision if it has.
+//
+// An unbroken chain of heartbeats from the cursor's revision proves that
+// journald has not ended the lease. Otherwise a tombstone may have been lost
+// with the bucket, and only a join makes the lease certain again.
+func (c *call) renew(ctx context.Context) error {
+	revision := c.last.revision
+	if revision == 0 || !c.isMember || c.last.joined != c.joined {
+		revision = math.MaxInt64 // no key has it, so the conflict only tells what is there
+	}
+	// If this answer is lost, the client goes on under the lease of the last one.
+	key, err := c.write(ctx, revision, min(c.last.lease, c.longestLease))
+	if err != nil || c.next.revision != 0 {
+		return err
+	}
+
+	c.next.peeked, c.endedUpTo = key.Revision+1, key.Until
+	if c.hasLostTerm() || c.yieldsName(key) {
+		return nil
+	}
+	if c.isChallenged = c.mayBeOld(); c.isChallenged {
+		return nil
+	}
+	return c.restartLease(ctx, key)
+}
+
+// hasLostTerm reports whether the key has a tombstone for the caller's term.
+// That stays until the term is over, so that each request finds it.
+func (c *call) hasLostTerm() bool { return c.term != nil && c.term.Epoch <= c.endedUpTo }
+
+// mayBeOld reports whether the sender may be dead, or get no answers. It must
+// not stay eligible then.
+func (c *call) mayBeOld() bool {
+	isWorking := c.term != nil && c.term.Epoch == c.Epoch
+	return c.Cursor != "" && !isWorking && c.last.peeked != c.next.peeked && c.cursorAge() > c.lease()
+}
+
+// restartLease joins, and begins a new chain of heartbeats.
+func (c *call) restartLease(ctx context.Context, key alive.Entry) error {
+	if err := c.join(ctx); err != nil || !c.isMember || c.hasLostTerm() {
+		return err
+	}
+	if _, err := c.write(ctx, key.Revision, c.longestLease); err != nil {
+		return err
+	}
+	// A missing key looks the same after the join's lease has ended and the bucket was lost again.
+	if c.next.revision == 0 || time.Since(c.joinedAt) > validity(c.lease()) {
+		return unavailable("the lease has changed during this request; try again")
+	}
+	return nil
+}
+
+// write writes a heartbeat over a revision, or over those of the caller that
+// directly follow it. If the key has anything else, write returns that.
+func (c *call) write(ctx context.Context, revision uint64, atLeast time.Duration) (found alive.Entry, err error) {
+	key := alive.Key{Group: c.Group, Candidate: c.Candidate}
+	beat := alive.Heartbeat{Incarnation: c.joiningIncarnation(), Lease: policy.Duration(max(c.lease(), atLeast))}
+	for range maxLostAnswers {
+		written, err := c.Renew(ctx, key, beat, revision)
+		conflict, isConflict := errors.AsType[*alive.Conflict](err)
+		switch {
+		case err == nil:
+			c.next.revision, c.next.lease, c.next.joined = written, c.lease(), c.joined
+			c.next.peeked, c.next.silence, c.isNewest = 0, 0, revision == c.last.revision
+			return alive.Entry{}, nil
+		case !isConflict:
+			return alive.Entry{}, err
+		case conflict.Found == nil:
+			return alive.Entry{}, nil
+		}
+		found = *conflict.Found
+		if found.Incarnation != beat.Incarnation || found.Until != 0 || found.Replaces != revision {
+			break
+		}
+		revision, beat.Lease = found.Revision, max(beat.Lease, found.Lease)
+	}
+	return found, nil
+}

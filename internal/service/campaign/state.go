@@ -1,0 +1,129 @@
+package campaign
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// state is a copy of what the view says about the caller.
+type state struct {
+	sequence     uint64
+	policy       policy.Policy
+	longestLease time.Duration
+
+	holder      string // the incarnation that has the caller's name
+	joined      uint64 // its first join, or 0 if it has left
+	heard       uint64 // its newest record
+	isMember    bool   // it is the caller's
+	wasReplaced bool   // the journal refuses joins under the caller's own id
+
+	term          *view.Term // the caller's, until it is released
+	published     string     // the address of that term
+	namesakeEpoch uint64     // the newest unreleased term of another process with this name
+	lapsedEpoch   uint64     // the newest of those that has no lease to protect
+
+	leader      *api.CampaignLeader // nil unless another process works
+	leaderSince uint64
+	isVacant    bool
+
+	rank      string
+	check     view.Check
+	called    uint64
+	isAwaited bool // by a transfer
+}
+
+func (s *state) lease() time.Duration { return time.Duration(s.policy.Lease.Duration) }
+
+// look reads the state, and returns an error if the caller can't be a candidate.
+func (c *call) look() (err error) {
+	c.Read(func(v *view.View, live view.Liveness) {
+		c.state = state{sequence: v.Sequence(), policy: policy.Default(), isVacant: true}
+		if epoch, _ := v.Projector(); epoch != 0 && !feature.RenewingJoins.In(v.Rules()) {
+			err = unavailable("an instance of journald is too old for campaigns; finish the upgrade")
+			return
+		}
+		g := v.Group(c.Group)
+		if g == nil {
+			return
+		}
+		c.policy, c.longestLease = g.Policy, time.Duration(max(g.LongestLease, g.Policy.Lease.Duration))
+		if k := g.Candidates[c.Candidate]; k != nil {
+			c.readCandidate(k)
+			c.readNamesakes(g)
+		}
+		if component := g.Components[c.Component]; component != nil && component.Term != nil {
+			c.readTerm(g, component, live)
+		}
+		err = c.refusal(g)
+	})
+	return err
+}
+
+func (c *call) readCandidate(k *view.Candidate) {
+	c.holder, c.joined, c.heard = k.Incarnation, k.Joined, max(k.JoinedAnew, k.Left)
+	for _, old := range k.Replaced {
+		c.wasReplaced = c.wasReplaced || c.isOwn(old.Incarnation)
+	}
+	if c.isMember = k.Joined != 0 && c.isOwn(k.Incarnation); !c.isMember {
+		return
+	}
+	c.rank, c.called = k.Rank, k.Called
+	if check := k.Checks[checkName]; check != nil {
+		c.check = *check
+	}
+}
+
+func (c *call) readTerm(g *view.Group, component *view.Component, live view.Liveness) {
+	t, info := component.Term, component.Leader()
+	c.isVacant = t.Released || t.Stopped != 0
+	if h := component.Handover; h != nil && h.Transfer != nil {
+		c.isAwaited = c.called >= h.Transfer.Sequence
+	}
+	switch {
+	case t.Released:
+	case t.Candidate == c.Candidate && c.isOwn(t.Incarnation):
+		c.term = new(*t)
+		c.term.Attempts = slices.Clone(t.Attempts)
+		if info != nil {
+			c.published = info.Address
+		}
+	case t.Confirmed && t.Stopped == 0 && info != nil && !live.HasLapsed(g, t):
+		c.leader, c.leaderSince = &api.CampaignLeader{Candidate: t.Candidate, Address: info.Address, Epoch: t.Epoch}, t.ConfirmedBy
+	}
+}
+
+func (c *call) refusal(g *view.Group) error {
+	switch k := g.Candidates[c.Candidate]; {
+	case g.Configured != 0 && g.Policy.Election != policy.Managed:
+		return api.NewError(http.StatusConflict, "not-managed",
+			"journald does not elect in the group "+g.Name+"; choose a new group, or set election: managed in its policy")
+	case k == nil || !c.isOwn(k.Incarnation):
+		return nil
+	case k.Joined == 0:
+		return api.NewError(http.StatusConflict, "resigned", "this incarnation has resigned; campaign with a new one, and without a cursor")
+	}
+	return c.checkComponent(g.Candidates[c.Candidate])
+}
+
+// checkComponent keeps a name to one election. With a shared lease, one loop would keep the term of another that has died.
+func (c *call) checkComponent(k *view.Candidate) error {
+	if slices.Equal(k.Components, []string{c.Component}) {
+		return nil
+	}
+	return api.NewError(http.StatusConflict, "other-component", fmt.Sprintf(
+		"%s is a candidate for %.200s; use another name or another group for each election", k.Name, strings.Join(k.Components, ", ")))
+}
+
+func unavailable(detail string) error {
+	problem := api.NewError(http.StatusServiceUnavailable, "unavailable", detail)
+	problem.RetryAfter = time.Second
+	return problem
+}

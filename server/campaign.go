@@ -1,0 +1,75 @@
+package server
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/service/campaign"
+)
+
+// postCampaign serves POST …/components/{component}/campaign.
+func (s *Server) postCampaign(w http.ResponseWriter, r *http.Request) error {
+	key, request, err := readCampaign[api.Campaign](w, r)
+	if err != nil {
+		return err
+	}
+	var refusal error
+	if request.WaitMs > 0 {
+		var release func()
+		if release, refusal = s.admitWait(r.Context()); refusal == nil {
+			defer release()
+			extendWriteDeadline(w, campaign.MaxWait+writeTimeout)
+		} else {
+			request.WaitMs = 0 // an error would cost a leader its lease
+		}
+	}
+
+	answer, err := s.service.Campaign(r.Context(), key, request)
+	if err != nil {
+		return err
+	}
+	if refusal != nil {
+		answer.Warning = "the request has not waited, since this instance or identity has too many streams and waiting requests"
+	}
+	writeJSON(w, http.StatusOK, answer)
+	return nil
+}
+
+// admitWait counts a waiting request as a candidate's stream.
+func (s *Server) admitWait(ctx context.Context) (release func(), err error) {
+	releaseStream, err := s.candidateStreams.Take(ctx, 1)
+	id := access.FromContext(ctx)
+	if err != nil || id == nil {
+		return releaseStream, err
+	}
+	releaseWatcher, err := s.service.CountWatcher(id)
+	if err != nil {
+		releaseStream()
+		return nil, err
+	}
+	return func() { releaseWatcher(); releaseStream() }, nil
+}
+
+// postResign serves POST …/components/{component}/resign.
+func (s *Server) postResign(w http.ResponseWriter, r *http.Request) error {
+	key, request, err := readCampaign[api.Resignation](w, r)
+	if err != nil {
+		return err
+	}
+	if err := s.service.Resign(r.Context(), key, request); err != nil {
+		return err
+	}
+	writeJSON(w, http.StatusOK, map[string]bool{"resigned": true})
+	return nil
+}
+
+func readCampaign[T any](w http.ResponseWriter, r *http.Request) (key service.Key, request *T, err error) {
+	key.Group, key.Component = namedComponent(r)
+	if _, err = parseQuery(r.URL.RawQuery); err == nil {
+		request, err = readObject[T](w, r, smallBodyBytes, campaign.Invalid)
+	}
+	return key, request, err
+}
