@@ -13,7 +13,7 @@ import (
 const lossShows = 11
 
 func TestLoss(t *testing.T) {
-	withAndWithoutIdentities(t, setup{size: 3}, func(j *journald) { loseOne(j.cluster) })
+	withAndWithoutIdentities(t, setup{size: 3, callers: true}, func(j *journald) { loseOne(j.cluster) })
 }
 
 // loseOne takes one member away, in each way and with each role in turn.
@@ -26,7 +26,7 @@ func loseOne(c *cluster) {
 }
 
 func TestRollingRestart(t *testing.T) {
-	withAndWithoutIdentities(t, setup{size: 3}, func(j *journald) { restartAll(j.cluster) })
+	withAndWithoutIdentities(t, setup{size: 3, callers: true}, func(j *journald) { restartAll(j.cluster) })
 }
 
 func restartAll(c *cluster) {
@@ -41,7 +41,7 @@ func TestMajority(t *testing.T) {
 	t.Parallel()
 	for i, fault := range majorityFaults {
 		t.Run(fault, func(t *testing.T) {
-			withJournald(t, setup{size: 3, identities: i != 1}, func(j *journald) { loseMajority(j.cluster, fault) })
+			withJournald(t, setup{size: 3, identities: i != 1, callers: true}, func(j *journald) { loseMajority(j.cluster, fault) })
 		})
 	}
 }
@@ -88,7 +88,7 @@ func TestFault(t *testing.T) {
 	run := func(prefix string, members int, blows []blow) {
 		for _, b := range blows {
 			t.Run(prefix+b.String(), func(t *testing.T) {
-				withJournald(t, setup{size: members, identities: true, targets: true}, func(j *journald) {
+				withJournald(t, setup{size: members, identities: true, targets: true, callers: true}, func(j *journald) {
 					j.episode(b.String(), j.inject(b))
 				})
 			})
@@ -100,7 +100,7 @@ func TestFault(t *testing.T) {
 }
 
 func TestMix(t *testing.T) {
-	withJournald(t, setup{size: 3, identities: true, targets: true}, func(j *journald) { mix(j.cluster) })
+	withJournald(t, setup{size: 3, identities: true, targets: true, callers: true}, func(j *journald) { mix(j.cluster) })
 }
 
 // mix injects random faults, also while the cluster recovers from the last one.

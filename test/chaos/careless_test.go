@@ -22,7 +22,7 @@ import (
 // mistakes in random order under load: each once, and more for CHAOS_CARELESS seconds.
 // Each must be refused or named by check, and leave the targets right.
 func TestCareless(t *testing.T) {
-	withAndWithoutIdentities(t, setup{size: 3, targets: true, archive: true}, func(j *journald) {
+	withAndWithoutIdentities(t, setup{size: 3, targets: true, archive: true, callers: true}, func(j *journald) {
 		j.beginRetention()
 		j.loseAndRestore()
 		o := &operator{journald: j, spare: j.hosts[3:]}

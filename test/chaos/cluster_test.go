@@ -46,6 +46,7 @@ type cluster struct {
 	random  *rand.Rand
 	log     *log.Logger
 	history *history
+	called  []*calledElection
 	meter   meter
 	total   figures
 
@@ -145,6 +146,7 @@ func (c *cluster) awaitReady(hosts ...*host) {
 // a leader that has renewed its lease, both after since, and a member acts. No
 // earlier fault can end a term from then on.
 func (c *cluster) awaitService(since time.Time) {
+	c.awaitCallers(since)
 	c.await("a write is acknowledged", func() bool { return c.meter.wroteAfter(since) })
 	c.await("all leaders renew their leases", func() bool { return c.history.allLeadAfter(since) })
 	c.pick(active)

@@ -36,6 +36,7 @@ type setup struct {
 	identities bool // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
 	targets    bool // in Kubernetes and ZooKeeper
 	released   bool // the members run the last release, and so do some agents
+	callers    bool // with identities, the examples in other languages are workers too
 	archive    bool
 	retention  bool // for the next start of a member
 }
@@ -75,6 +76,9 @@ func withJournald(t *testing.T, s setup, story func(*journald)) {
 
 		j.begin()
 		j.startReaders()
+		if s.callers && s.identities {
+			j.startCallers()
+		}
 		story(j)
 		j.log.Printf("TOTAL %s: %s", t.Name(), j.total)
 		j.audit()
@@ -103,6 +107,7 @@ const accessRules = `
     - {role: candidate, to: ["token:healthy-*"], groups: [healthy]}
     - {role: candidate, to: ["token:pinned-*"], groups: [pinned]}
     - {role: candidate, to: ["token:agents-*"], groups: [agents]}
+    - {role: candidate, to: ["token:callers-*"], groups: [callers]}
     - {role: publisher, to: ["token:publisher"], groups: [external]}
     - {role: observer, to: ["token:observer"]}
     - {role: auditor, to: ["token:auditor"]}
@@ -115,7 +120,7 @@ func (j *journald) createIdentities() *tls.Config {
 	names := []string{"publisher", "observer", "auditor", "admin"}
 	for i := range healthyComponents + pinnedComponents {
 		for k := range candidatesEach {
-			names = append(names, workerName(healthyGroup, i, k), workerName(pinnedGroup, i, k), workerName(agentGroup, i, k))
+			names = append(names, workerName(healthyGroup, i, k), workerName(pinnedGroup, i, k), workerName(agentGroup, i, k), workerName(callerGroup, i, k))
 		}
 	}
 	j.tokens = map[string]string{}

@@ -21,7 +21,7 @@ import (
 // restores the journal. As in every scenario, no two leaders may work at once, and
 // no epoch or fence may fall.
 func TestRestore(t *testing.T) {
-	withAndWithoutIdentities(t, setup{size: 3, targets: true, archive: true}, func(j *journald) {
+	withAndWithoutIdentities(t, setup{size: 3, targets: true, archive: true, callers: true}, func(j *journald) {
 		j.beginRetention()
 		j.loseAndRestore()
 		j.survives(j.members[0])
