@@ -203,8 +203,9 @@ groups:
   #   policy:
   #     election: managed
   #     lease:
-  #       duration: 15s             # after the last heartbeat; the successor never starts earlier
+  #       duration: 15s             # after the last heartbeat; only a release lets the successor start earlier
   #       renewEvery: 5s            # a third of the duration, so that two heartbeats in a row may be lost
   #       releaseWithin: 15s        # time to release after a yield, before journald lets the lease expire
+  #       lockDelay: 0s             # from a crash to the next grant, for work that does not check epochs
   #   targets:
   #     - {name: lease, kind: k8s/lease, namespace: orders, object: "orders-{component}"}

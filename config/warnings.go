@@ -134,6 +134,11 @@ func (e *Effective) Warnings() Problems {
 			problems = append(problems, e.problem(key+".policy.balance", "has no effect: %s needs election: managed", policy.Even))
 		}
 
+		if e.origins[key+".policy.lease.lockDelay"].Kind != "" && g.Policy.Lease.LockDelay > 0 && g.Policy.Election != policy.Managed {
+			problems = append(problems, e.problem(key+".policy.lease.lockDelay",
+				"has no effect without election: managed; the candidates of a Lease take it from JOURNALD_LOCK_DELAY"))
+		}
+
 		for j, t := range g.Targets {
 			if writesToFlink(&t) {
 				problems = append(problems, e.problem(fmt.Sprintf("%s.targets[%d]", key, j),

@@ -204,6 +204,9 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
+		if f.Name == "LockDelay" {
+			continue // the golden file is older: see the scenario a-crash-waits-for-the-lock-delay
+		}
 		if f.Name == "Overrides" {
 			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy
 		}

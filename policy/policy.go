@@ -122,6 +122,9 @@ type Lease struct {
 	Duration      Duration `json:"duration"` // time from a renewal to the expiry
 	RenewEvery    Duration `json:"renewEvery"`
 	ReleaseWithin Duration `json:"releaseWithin"` // maximum time from an order to yield to the holder's release
+
+	// LockDelay is the time from a leader's crash or failure to the next grant, in which its last requests can arrive.
+	LockDelay Duration `json:"lockDelay,omitzero"`
 }
 
 // Default returns the policy for fields that are not configured. It can never
@@ -202,6 +205,9 @@ func (l *Lease) validate() error {
 		validatePositive("lease.duration", l.Duration),
 		validatePositive("lease.renewEvery", l.RenewEvery),
 		validatePositive("lease.releaseWithin", l.ReleaseWithin),
+	}
+	if l.LockDelay != 0 {
+		errs = append(errs, validatePositive("lease.lockDelay", l.LockDelay))
 	}
 	if l.RenewEvery >= l.Duration {
 		errs = append(errs, fmt.Errorf("lease.renewEvery: %s is not shorter than lease.duration %s; "+

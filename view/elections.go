@@ -33,6 +33,7 @@ func (d *decider) decideManagedElection() {
 	switch {
 	case t == nil:
 		d.electLeader()
+	case d.isInLockDelay():
 	case t.Released && t.Yield != nil:
 		d.replaceHolder(reasonYielded, t.Yield.Sequence, t.ReleasedBy)
 	case t.Released:
@@ -46,6 +47,21 @@ func (d *decider) decideManagedElection() {
 	case !t.Confirmed && !d.hasTransfer():
 		d.replaceUnconfirmedHolder()
 	}
+}
+
+// LockDelayEnd returns the time until which the failure of the holder delays the next grant, or zero (rule LockDelay).
+func (g *Group) LockDelayEnd(c *Component) time.Time {
+	t, delay := c.Term, time.Duration(g.Policy.Lease.LockDelay)
+	if delay == 0 || t == nil || !t.Released || !t.Confirmed || c.Vacancy().End != journal.EndFailed ||
+		g.Policy.Election != policy.Managed || !g.has(feature.LockDelay) {
+		return time.Time{}
+	}
+	return c.Vacancy().RecordedAt.Add(delay)
+}
+
+func (d *decider) isInLockDelay() bool {
+	end := d.group.LockDelayEnd(d.component)
+	return !end.IsZero() && !d.deadlinePassed(end)
 }
 
 // isGrantDisowned reports whether the holder has joined again in place of confirming its term. A candidate

@@ -57,6 +57,7 @@ func (q *Inquiry) Explain(v *view.View) (*Answer, error) {
 	b.addYield()
 	b.addHold()
 	b.addPause()
+	b.addLockDelay()
 	b.addAlerts()
 	b.addTargets()
 	return b.finishAnswer(), nil
@@ -348,6 +349,13 @@ func (b *answerBuilder) addPause() {
 		b.addPoint("paused", []citation{{b.group.PausedBy, "it stops failovers"}},
 			"The group is paused%s, so there is no failover. %s ordered that at %s: %s.",
 			words.Until(d.Until), d.Actor, b.timeOf(b.group.PausedBy), d.Reason)
+	}
+}
+
+func (b *answerBuilder) addLockDelay() {
+	if end := b.group.LockDelayEnd(b.component); !end.IsZero() {
+		b.addPoint("lock-delay", []citation{{b.component.Term.ReleasedBy, "it reports the failure"}},
+			"After that failure, lease.lockDelay allows no successor before %s.", words.Time(end))
 	}
 }
 

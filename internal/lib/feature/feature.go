@@ -53,5 +53,6 @@ const (
 	ElectionConflict Feature = 6 // rule ElectionConflict, and a refused candidate leaves no election behind
 	Jobs             Feature = 6 // rules Job, OncePer, RunFailed and Namesake
 	FailingTerms     Feature = 6 // rules FailingTerms and CandidateFailing, and Balance waits after a leave
+	LockDelay        Feature = 6 // rule LockDelay
 	SafeTransfers    Feature = 6 // rules SignOfLife and Fallback, and a candidate's own time to stop
 )

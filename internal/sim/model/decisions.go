@@ -100,6 +100,8 @@ func (m *Model) revokeReason(c *component) string {
 	isFirstInGap := c.lastEndedTerm == nil || c.lastEndedTerm.confirmed
 	hasTransfer := m.pendingTransfer(c) != nil || (t.yield != nil && t.yield.transfer != nil)
 	switch {
+	case m.isInLockDelay(t):
+		return ""
 	case m.hasLeaseExpired(t):
 		return "expired"
 	case m.hasHolderStopped(t):

@@ -45,10 +45,16 @@ func (m *Model) noteStop(c *component, reason string) {
 	case journal.IsFailure(reason):
 		m.addFailure(c, failure{term: c.term, isReported: true})
 		m.strike(c.term)
+		c.term.failedAt = m.now
 		c.loss.isOrderly, c.loss.isFailure = false, !c.loss.isLapse
 	case reason == "lost" && c.term.released && !c.loss.isOrderly:
 		c.loss.isLost = true
 	}
+}
+
+// isInLockDelay models rule LockDelay.
+func (m *Model) isInLockDelay(t *term) bool {
+	return t.released && t.confirmed && !t.hasLapsed && !t.failedAt.IsZero() && !m.hasElapsed(t.failedAt, m.policy.Lease.LockDelay)
 }
 
 func (c *component) hasFailed(t *term) bool {

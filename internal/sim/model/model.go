@@ -97,6 +97,7 @@ type term struct {
 	endedAt              time.Time
 	workingSince         time.Time
 	stoppedAt            time.Time
+	failedAt             time.Time // of the last report of its failure
 	confirmSequence      uint64
 	isDisowned           bool       // its holder has joined again since the grant
 	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
