@@ -139,7 +139,7 @@ func (s *Service) authorizeEvents(
 		hint := ""
 		isCandidateEvent := verb == access.Publish && !hasPrivilegedSource(e)
 		if isCandidateEvent && rules.AllowSome(id, access.Speak, e.Group) != nil {
-			candidate, isOwn, err := holders.ownership(ctx, id, events[:i+1])
+			candidate, isOwn, err := holders.ownership(ctx, id, events, i)
 			if err != nil {
 				return err
 			}
@@ -252,15 +252,14 @@ type sessionHolders struct {
 	viewCaughtUp bool // the view has all records from before the request
 }
 
-// ownership returns the candidate that the last of the events is about, and whether the
+// ownership returns the candidate that event i of a request is about, and whether the
 // sender may speak for it.
-func (h *sessionHolders) ownership(ctx context.Context, id *access.Identity, events []journal.Event) (string, bool, error) {
-	last := len(events) - 1
-	candidate, err := h.candidateOfEvent(ctx, &events[last], events[:last])
+func (h *sessionHolders) ownership(ctx context.Context, id *access.Identity, events []journal.Event, i int) (string, bool, error) {
+	candidate, err := h.candidateOfEvent(ctx, &events[i], events[:i])
 	if err != nil || (candidate != "" && id.MayBe(candidate)) {
 		return candidate, err == nil, err
 	}
-	isOwn, err := h.mayRevoke(ctx, id, events, candidate)
+	isOwn, err := h.mayRevoke(ctx, id, &events[i], events, candidate)
 	return candidate, isOwn, err
 }
 
@@ -308,12 +307,13 @@ func (h *sessionHolders) catchUp(ctx context.Context) error {
 	return h.service.AwaitJournalEnd(ctx)
 }
 
-// mayRevoke reports whether the last of the events is a revoke that a candidate may send
+// mayRevoke reports whether one of the events is a revoke that a candidate may send
 // without being the session's holder: of a session that its own grant follows, or of its
 // own, whose grant has not arrived. That holds only in an external election, where its
 // grant could end any term anyway.
-func (h *sessionHolders) mayRevoke(ctx context.Context, id *access.Identity, events []journal.Event, holder string) (may bool, err error) {
-	e := &events[len(events)-1]
+func (h *sessionHolders) mayRevoke(
+	ctx context.Context, id *access.Identity, e *journal.Event, events []journal.Event, holder string,
+) (may bool, err error) {
 	revoke, ok := e.Data.(*journal.Revoke)
 	if !ok {
 		return false, nil
@@ -323,9 +323,9 @@ func (h *sessionHolders) mayRevoke(ctx context.Context, id *access.Identity, eve
 	}
 
 	may = (holder == "" && revoke.Candidate != "" && id.MayBe(revoke.Candidate)) ||
-		slices.ContainsFunc(events, func(earlier journal.Event) bool {
-			grant, ok := earlier.Data.(*journal.Grant)
-			return ok && earlier.Group == e.Group && grant.Follows == revoke.Session && id.MayBe(grant.Candidate)
+		slices.ContainsFunc(events, func(other journal.Event) bool {
+			grant, ok := other.Data.(*journal.Grant)
+			return ok && other.Group == e.Group && grant.Follows == revoke.Session && id.MayBe(grant.Candidate)
 		})
 	h.service.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
