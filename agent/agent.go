@@ -212,6 +212,10 @@ func (a *Agent) callbacks() candidate.Callbacks {
 	}
 	if !a.opts.OtherProcess {
 		c.OnGranted = a.lead
+		// The call at the start does not count: the old agent, or a hook of it, may still have been running then.
+		c.OnCrashed = func(ctx context.Context, component string) error {
+			return a.opts.OnRevoked(ctx, a.newNotice("onRevoked", component, "the previous agent has crashed"))
+		}
 	}
 	if a.opts.OnFit != nil {
 		c.OnFit = func(ctx context.Context, component string) error {

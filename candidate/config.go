@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
+	"github.com/leadership-journal/journald/internal/lib/witness"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -37,7 +38,8 @@ type Config struct {
 
 	// Incarnation identifies this run of the process. By default it is a
 	// new UUID. If two processes have the same Name, the one that joined
-	// first ends with [ErrReplaced].
+	// first ends with [ErrReplaced]. If it is set, it may not be unique, so no
+	// witness can prove a crash, and the successor waits for the lease.
 	Incarnation string
 
 	// Elector is the external election, if the service has one. It must be
@@ -84,6 +86,8 @@ type Config struct {
 	// of events; no decision depends on it. Tests replace both.
 	clock     clock
 	wallClock func() time.Time
+
+	hasWitnesses bool // the proof of its crash ends its terms
 }
 
 // Callbacks are functions of the service, which [Run] calls. OnGranted is
@@ -117,6 +121,13 @@ type Callbacks struct {
 	// candidate may have ended between OnYield and OnFit. A process that
 	// already takes part in elections can ignore the call.
 	OnFit func(ctx context.Context, component string) error
+
+	// OnCrashed is for work that outlives this process and its children, in a
+	// managed group. When a candidate can prove that the previous process of
+	// its name has crashed, it releases that one's terms. It first calls
+	// OnCrashed for each, until it succeeds, to stop such work. If it is set,
+	// the end of the candidate's container ends no term.
+	OnCrashed func(ctx context.Context, component string) error
 }
 
 // Validate returns nil if [Run] accepts the configuration, else the error that
@@ -129,6 +140,7 @@ const defaultStopWithin = 15 * time.Second
 // lists all invalid settings.
 func (c *Config) setDefaultsAndValidate(cb *Callbacks) error {
 	c.setDefaults()
+	c.labelContainer(cb)
 	if err := errors.Join(c.checkSettings(cb), c.validateEventFields()); err != nil {
 		return fmt.Errorf("candidate: the configuration can't be used: %w", err)
 	}
@@ -187,7 +199,7 @@ func (c *Config) validateEventFields() error {
 func (c *Config) setDefaults() {
 	c.OtherProcess = c.OtherProcess || c.Beside
 	if c.Incarnation == "" {
-		c.Incarnation = uuid.NewString()
+		c.Incarnation, c.hasWitnesses = uuid.NewString(), c.Elector == nil && !c.OtherProcess
 	}
 	if _, isSet := c.Labels[journal.HostLabel]; !isSet {
 		host, _ := os.Hostname() // without one, it is drained by its name
@@ -203,6 +215,17 @@ func (c *Config) setDefaults() {
 	}
 	if c.wallClock == nil {
 		c.wallClock = time.Now
+	}
+}
+
+// labelContainer lets the observer end the terms when the kubelet reports the end of this container.
+func (c *Config) labelContainer(cb *Callbacks) {
+	if !c.hasWitnesses || cb.OnCrashed != nil || c.Client == nil {
+		return
+	}
+	if container := witness.OwnContainer(c.Client.Group()); container != "" {
+		c.Labels = maps.Clone(c.Labels)
+		c.Labels[witness.ContainerLabel] = container
 	}
 }
 

@@ -54,6 +54,7 @@ type candidate struct {
 	lease     *lease
 	health    *healthReporter
 	holdDown  *holdDown
+	trace     sharedTrace
 
 	// ctx is the context of the tasks. It outlives the context of Run, so that
 	// the lease is still renewed while the work shuts down. A fatal error
@@ -78,6 +79,8 @@ type candidate struct {
 	// lastWorkDone holds the workDone channel of each component's newest term.
 	// The next term waits for it, so that their work never overlaps.
 	lastWorkDone map[string]<-chan struct{}
+	// predecessors ends the search for proof against an earlier incarnation.
+	predecessors map[string]context.CancelFunc
 	// restarts has the backoff of each component's next work.
 	restarts map[string]restart
 	// electionMismatch is set if the group's policy has the other kind of
@@ -100,6 +103,7 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 		allWorkDone:  make(chan struct{}),
 		terms:        map[string]*termRun{},
 		lastWorkDone: map[string]<-chan struct{}{},
+		predecessors: map[string]context.CancelFunc{},
 		restarts:     map[string]restart{},
 	}
 	if c.health, err = newHealthReporter(c, cfg.Checks); err != nil {

@@ -63,6 +63,7 @@ func (c *candidate) applyJournalState(s client.Standing) {
 		c.lease.confirmIncarnation()
 		c.warnOnElectionMismatch(&s.Policy)
 		c.notifyFitAfterJoin(&s)
+		c.watchPredecessors(&s)
 	}
 	if includesOurJoin && !s.Joined && !c.stopping && !c.rejoinNeeded {
 		c.logger.Warn("the journal has a leave of the candidate that it did not send; joining again")
@@ -167,7 +168,7 @@ func (c *candidate) startTerm(granted *client.Term, p *policy.Policy) *termRun {
 		// The candidate is configured for the other kind of election.
 		return nil
 	case managed && granted.Incarnation != c.cfg.Incarnation:
-		// The term belongs to an earlier process, and ends with its lease.
+		// The term belongs to an earlier process, see watchPredecessors.
 		return nil
 	}
 

@@ -95,6 +95,7 @@ func (c *candidate) newTermRun(ctx context.Context, component, session string, e
 // runManaged runs a term of a managed election from beginning to end: it waits
 // for the lease, runs the work, and releases the term.
 func (t *termRun) runManaged() {
+	defer t.candidate.holdTrace()()
 	err := t.confirmAndWork()
 	leaseLost := t.candidate.lease.removeTerm(t.term)
 

@@ -15,7 +15,7 @@ import (
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
-		if err := job.Guard(os.Args[2:]); err != nil {
+		if err := runGuard(os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "journald:", err)
 			os.Exit(exitUsage)
 		}

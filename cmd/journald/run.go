@@ -28,6 +28,7 @@ import (
 	"github.com/leadership-journal/journald/health"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/witness"
 )
 
 // runCommand is `journald run`. This file has what it does while it leads, and
@@ -43,24 +44,27 @@ type runCommand struct {
 	checkEvery, grace     time.Duration
 	lease, kubeconfig     string
 	leaseDuration         time.Duration
+	lockDelay             time.Duration // of a Lease
 	oncePer, wait         time.Duration
 	isJob                 bool // the command runs at most once
 	killMode              string
 	stopSignal            syscall.Signal // 0 without the flag
 
-	logger     *slog.Logger
-	end        context.CancelCauseFunc
-	cause      func() error // of the end, or nil
-	turn       turn
-	jobOutcome atomic.Pointer[errtext.Outcome]
-	holding    atomic.Pointer[holding]
-	exit       atomic.Pointer[commandExit] // of the command with which the run ends
+	logger      *slog.Logger
+	end         context.CancelCauseFunc
+	cause       func() error // of the end, or nil
+	turn        turn
+	jobOutcome  atomic.Pointer[errtext.Outcome]
+	holding     atomic.Pointer[holding]
+	predecessor atomic.Pointer[witness.Holding] // in the Lease
+	exit        atomic.Pointer[commandExit]     // of the command with which the run ends
 }
 
 // holding is a period in which this process leads.
 type holding struct {
 	epoch uint64
 	lease job.Lease
+	will  will
 }
 
 // commandExit is the exit code of the user's command, which is passed on as it is.
@@ -90,7 +94,7 @@ func newRun(r *remote) *cobra.Command {
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: completeComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := cmp.Or(o.parse(args, c.ArgsLenAtDash()), o.checkFlags(c.Flags())); err != nil {
+			if err := cmp.Or(o.parse(args, c.ArgsLenAtDash()), o.checkFlags(c.Flags()), o.readLockDelay()); err != nil {
 				return usageError(err)
 			}
 			if o.lease != "" {
@@ -148,8 +152,17 @@ func (o *runCommand) checkFlags(flags *pflag.FlagSet) error {
 	return nil
 }
 
+func (o *runCommand) readLockDelay() (err error) {
+	if text := o.env(witness.DelayVariable); o.lease != "" {
+		o.lockDelay, err = witness.ParseDelay(text)
+	} else if text != "" {
+		fmt.Fprintln(o.err, "journald: "+witness.DelayVariable+" has no effect without --lease; the group's policy has lease.lockDelay")
+	}
+	return err
+}
+
 // stopWithin leaves time to kill the command after its grace, and to report that.
-func (o *runCommand) stopWithin() time.Duration { return o.grace + 5*time.Second }
+func (o *runCommand) stopWithin() time.Duration { return o.grace + o.lockDelay + 5*time.Second }
 
 // logLevel keeps a job quiet, since cron mails whatever it prints.
 func (o *runCommand) logLevel() string {
@@ -250,7 +263,7 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 			"JOURNALD_GROUP="+o.group, "JOURNALD_COMPONENT="+o.component, "JOURNALD_CANDIDATE="+o.name),
 		IsMixed: o.killMode == killMixed, StopSignal: func() syscall.Signal { return o.signalForStop(ctx) },
 	}
-	exit, err := j.Run(term)
+	exit, err := o.runWitnessed(term, &j, &h.will)
 	if exit.HasOrphans {
 		o.logger.Warn("the command has left processes behind, which were stopped; a daemon must stay in the foreground")
 	}

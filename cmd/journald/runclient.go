@@ -147,7 +147,7 @@ type leaseClient struct {
 
 // Append implements [client.Client].
 func (c *leaseClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
-	switch events[0].Data.(type) {
+	switch d := events[0].Data.(type) {
 	case *journal.Join:
 		select {
 		case <-c.mayJoin.Done():
@@ -162,6 +162,7 @@ func (c *leaseClient) Append(ctx context.Context, events ...journal.Event) ([]cl
 		if err := c.awaitJoin(ctx); err != nil {
 			return nil, err
 		}
+		return c.appendGrant(ctx, *d, events)
 	}
 	return c.runClient.Append(ctx, events...)
 }

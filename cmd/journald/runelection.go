@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/witness"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -51,15 +53,19 @@ func (o *runCommand) newElection() (election, error) {
 	return e, nil
 }
 
+func (w *will) connect(ctx context.Context, logger *slog.Logger) (client.Client, error) {
+	options := client.Options{Server: w.Server, Group: w.Group, TokenFile: w.TokenFile, Instance: w.Candidate, Logger: logger}
+	if !strings.HasPrefix(w.Server, "http://") {
+		options.CA, options.Certificate, options.Key = w.CA, w.Certificate, w.Key
+	}
+	return client.Open(ctx, options)
+}
+
 // runCandidate takes part in the journal. elector is nil if journald elects.
 func (o *runCommand) runCandidate(
 	ctx context.Context, elector candidate.Elector, lead leadFunc, holdingOf func(context.Context, *candidate.Term) (*holding, error),
 ) (err error) {
-	options := client.Options{Server: o.server, Group: o.group, TokenFile: o.tokenFile, Instance: o.name, Logger: o.logger}
-	if !strings.HasPrefix(o.server, "http://") {
-		options.CA, options.Certificate, options.Key = o.caFile, o.certFile, o.keyFile
-	}
-	connection, err := client.Open(ctx, options)
+	connection, err := new(o.newWill()).connect(ctx, o.logger)
 	if err != nil {
 		return usageError(err)
 	}
@@ -69,11 +75,15 @@ func (o *runCommand) runCandidate(
 		Client: connection, Name: o.name, Components: []string{o.component}, Address: o.address, Priority: o.priority,
 		Elector: elector, AskManaged: elector == nil, StopWithin: o.stopWithin(), Logger: o.logger,
 	}
+	if container := o.container(o.group); container != "" && elector == nil {
+		cfg.Labels = map[string]string{witness.ContainerLabel: container}
+	}
 	callbacks := candidate.Callbacks{OnGranted: func(ctx context.Context, t *candidate.Term) error {
 		h, err := holdingOf(ctx, t)
 		if err != nil {
 			return err
 		}
+		h.will.Incarnation, h.will.Session = cfg.Incarnation, t.Session
 		return o.whileReady(ctx, t, func() error { return lead(ctx, h) })
 	}}
 	cfg.Checks, err = o.healthChecks()
@@ -137,7 +147,7 @@ type managedElection struct {
 func (e *managedElection) contend(ctx context.Context, lead leadFunc) error {
 	return e.runCandidate(ctx, nil, lead, func(ctx context.Context, t *candidate.Term) (*holding, error) {
 		epoch, err := t.Epoch(ctx)
-		return &holding{epoch: epoch, lease: t.Lease}, err
+		return &holding{epoch: epoch, lease: t.Lease, will: e.newWill()}, err
 	})
 }
 
@@ -169,24 +179,34 @@ func (o *runCommand) newLeaseElection() (election, error) {
 	case o.server == "" && len(o.checks) > 0:
 		return nil, errors.New("--check needs a journald, which compares the candidates: set --server")
 	}
+	lock, err := new(o.newWill()).newLock(leaselock.Options{
+		Identity: podname.Of(o.name) + "_" + uuid.NewString(), Logger: o.logger,
+		Holding: witness.Holding{Candidate: o.name, Container: o.container(o.group), Delay: o.lockDelay},
+		OnWait:  func(holder string) { o.noteHolder(holder, o.leaseDuration) },
+	})
+	return &leaseElection{runCommand: o, lock: lock}, err
+}
+
+// newLock completes the options with the Lease.
+func (w *will) newLock(options leaselock.Options) (*leaselock.Lock, error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	rules.ExplicitPath = o.kubeconfig
+	rules.ExplicitPath = w.Kubeconfig
 	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{})
 	cluster, err := loader.ClientConfig()
 	namespace, _, namespaceErr := loader.Namespace()
 	if err = cmp.Or(err, namespaceErr); err != nil {
 		return nil, fmt.Errorf("--lease needs a pod or --kubeconfig: %w", err)
 	}
-	lock, err := leaselock.New(cluster, leaselock.Options{
-		Namespace: namespace, Name: o.lease, Identity: podname.Of(o.name) + "_" + uuid.NewString(),
-		Duration: o.leaseDuration, Logger: o.logger,
-		OnWait: func(holder string) { o.noteHolder(holder, o.leaseDuration) },
-	})
-	return &leaseElection{runCommand: o, lock: lock}, err
+	options.Namespace, options.Name, options.Duration = namespace, w.Lease, w.LeaseDuration
+	return leaselock.New(cluster, options)
 }
 
 func (e *leaseElection) contend(ctx context.Context, lead leadFunc) error {
-	current := func() *holding { return &holding{epoch: e.lock.Token(), lease: e.lock.Remaining} }
+	current := func() *holding {
+		h := &holding{epoch: e.lock.Token(), lease: e.lock.Remaining, will: e.newWill()}
+		h.will.Holding = e.lock.Holding
+		return h
+	}
 	if e.server != "" {
 		return e.runCandidate(ctx, e.elect, lead, func(context.Context, *candidate.Term) (*holding, error) { return current(), nil })
 	}
@@ -205,6 +225,8 @@ func (e *leaseElection) contend(ctx context.Context, lead leadFunc) error {
 // elect is a [candidate.Elector].
 func (e *leaseElection) elect(ctx context.Context, _ string, lead func(context.Context, candidate.Leadership) error) error {
 	return e.hold(ctx, func(ctx context.Context) error {
+		e.predecessor.Store(new(e.lock.Predecessor()))
+		defer e.predecessor.Store(nil)
 		return lead(ctx, candidate.Leadership{Lock: &journal.Lock{Kind: "lease", Revision: e.lock.Token()}, Follows: journal.AnySession})
 	})
 }

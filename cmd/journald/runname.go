@@ -32,8 +32,9 @@ const namesakeCheckEvery = 500 * time.Millisecond
 
 var errHasStanding = errors.New("the standing has arrived")
 
-func (n *namesake) standing(ctx context.Context) (s client.Standing, err error) {
-	err = n.client.Follow(ctx, n.run.name, func(first client.Standing) error {
+// standingOf leaves out the released terms.
+func standingOf(ctx context.Context, connection client.Client, name string) (s client.Standing, err error) {
+	err = connection.Follow(ctx, name, func(first client.Standing) error {
 		s = first
 		return errHasStanding
 	})
@@ -47,7 +48,8 @@ func (n *namesake) standing(ctx context.Context) (s client.Standing, err error) 
 // await returns when it is time to join. The terms of the name up to the epoch lapsed have lost their lease.
 func (n *namesake) await(ctx context.Context) (lapsed uint64, err error) {
 	for ok := true; ok; ok = sleep.For(ctx, namesakeCheckEvery) {
-		s, err := n.standing(ctx)
+		s, err := standingOf(ctx, n.client, n.run.name)
+		n.releaseIfDead(ctx, &s)
 		if err != nil || (len(s.Terms) == 0 && (!s.Joined || !n.sparesStandby)) {
 			return 0, err
 		}

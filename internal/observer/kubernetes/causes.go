@@ -67,7 +67,7 @@ func (s *loss) includes(at time.Time, before, after time.Duration) bool {
 }
 
 // noteVersion is like seekCause, for the next version of a lock, which may end a holding.
-func (t *lockTracker) noteVersion(l *lock, next *lockrecord.Record, written, acquired time.Time) (begin func()) {
+func (t *lockTracker) noteVersion(l *lock, next *lockrecord.Record, written, acquired, released time.Time) (begin func()) {
 	t.incidents.noteWrite(l.renewedAt, written)
 	if next.Holder != "" && next.Holder != l.record.Holder { // it has read the lock just before
 		t.incidents.noteWrite(acquired, acquired)
@@ -75,10 +75,7 @@ func (t *lockTracker) noteVersion(l *lock, next *lockrecord.Record, written, acq
 	if !l.isHeld() || next.Holder == l.record.Holder {
 		return func() {}
 	}
-	if next.Holder == "" {
-		return t.seekCause(l.newLoss(written))
-	}
-	return t.seekCause(l.newLoss(time.Time{}))
+	return t.seekCause(l.newLoss(released))
 }
 
 // seekCause prepares the search for the cause of a loss. The caller must hold t.mu,

@@ -151,6 +151,8 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		q.goroutines.Go(func() { f.run(ctx) })
 	}
 
+	q.goroutines.Go(func() { s.witnessCrashes(ctx, recorder) })
+
 	// Checking for expired locks reads from the API server and can hang. It has
 	// its own goroutine, so that an outage is still recorded on time.
 	q.goroutines.Go(func() {

@@ -259,7 +259,8 @@ func (t *lockTracker) applyVersion(
 		l.isMutex = cmp.Or(l.record.Duration, next.Duration) == 0 || (!isNew && l.record.Duration == 0)
 	}
 	c.end, c.renewed = l.orderlyEnd(next.Holder != ""), l.renewalBeforeLateRelease(next, written)
-	defer t.noteVersion(l, next, written, c.at)()
+	released := c.takeProof(l, o, next, written)
+	defer t.noteVersion(l, next, written, c.at, released)()
 	defer t.noteBreak(l, l.breakBefore(next, written, how))
 	l.storeRenewal(next, written, d)
 	if l.flinkCluster != "" {

@@ -24,6 +24,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
 	"github.com/leadership-journal/journald/kube/internal/report"
+	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
 // ErrLost means that the work must stop at once. It has controller-runtime's
@@ -73,6 +74,9 @@ type Elector struct {
 	// wrote last, and passes from acquire to renew, and then to Close.
 	campaign sync.Mutex
 	lease    *coordination.Lease
+
+	holding, predecessor witness.Holding
+	eraseTrace           func()
 }
 
 // New returns an elector that has sent no request yet.
@@ -83,6 +87,9 @@ func New(c Config) *Elector {
 		config:  c,
 		leases:  c.Lock.Client.Leases(c.Lock.LeaseMeta.Namespace),
 		changes: make(chan struct{}, 1),
+		holding: newHolding(&c),
+
+		eraseTrace: func() {},
 	}
 }
 
@@ -144,6 +151,7 @@ func (e *Elector) Close(work Work, failure error) {
 			}
 		})
 	}
+	defer e.retireTrace(work)
 	farewell, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	e.reporter.Leave(farewell, release && work != Overdue, failure)

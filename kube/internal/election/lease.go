@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/utils/ptr"
+
+	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
 const noteAnnotation = "leadership-journal.io/holder"
@@ -27,6 +29,8 @@ type note struct {
 	Stopping  bool   `json:"stopping,omitempty"`  // its work was told to stop, and may still do so
 	Overdue   bool   `json:"overdue,omitempty"`   // its work has not stopped in time
 	Successor string `json:"successor,omitempty"` // the pod that should follow
+
+	ended *witness.Holding // that of another, for which a witness releases the Lease
 }
 
 // noteOf returns false if a stock elector has written the Lease last.
@@ -70,6 +74,9 @@ func (e *Elector) write(ctx context.Context, lease *coordination.Lease, n note) 
 		return nil, err
 	}
 	meta.SetMetaDataAnnotation(&lease.ObjectMeta, noteAnnotation, string(text))
+	if lease.Annotations, err = e.holdingFor(n).Annotate(lease.Annotations, lease.Spec.RenewTime.Time); err != nil {
+		return nil, err
+	}
 	for key, value := range e.config.Labels {
 		meta.SetMetaDataLabel(&lease.ObjectMeta, key, value)
 	}

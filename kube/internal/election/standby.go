@@ -26,7 +26,8 @@ func (e *Elector) contend() (*coordination.Lease, error) {
 	}
 
 	won := e.lease
-	e.reporter.Lead(e.Token())
+	e.leaveTrace()
+	e.reporter.Lead(e.Token(), e.predecessor)
 	e.spawn(func() { e.renew(e.background) })
 	e.spawn(func() {
 		select {
@@ -40,12 +41,15 @@ func (e *Elector) contend() (*coordination.Lease, error) {
 
 func (e *Elector) acquire(ctx context.Context) error {
 	var seen sighting
+	standby := e.newStandby()
+	defer standby.Stop()
 	for hasChanged := false; ctx.Err() == nil; {
 		pause := e.config.RetryPeriod * 3 / 2 // a working watch is sooner
 		lease, err := e.read(ctx)
 		if err != nil {
 			seen.isBlind = true
 		} else {
+			lease = e.releaseIfCrashed(ctx, standby, lease)
 			e.announce(seen.last, lease)
 			seen.update(lease, hasChanged, time.Now())
 			if left := e.announceWait(&seen) - time.Since(seen.since); left > 0 {
@@ -135,7 +139,7 @@ func (e *Elector) waitFor(s *sighting) (_ time.Duration, reason string) {
 	switch holder := holderOf(s.last); {
 	case s.isMissing: // anybody may have held it last
 		return max(duration, c.LeaseDuration) + c.RenewDeadline, "it was deleted, and its last holder may still work"
-	case holder == c.Lock.Identity(), holder == "" && n.Released:
+	case holder == c.Lock.Identity() && !isOtherProcess(e.predecessor), holder == "" && n.Released:
 		return 0, "it is free"
 	case n.Stopping, n.Overdue:
 		return duration, "the work of its last holder may still be stopping"

@@ -5,10 +5,14 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/uuid"
+
+	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
 type object = map[string]any
@@ -39,6 +43,11 @@ func (r *Reporter) event(kind string, at time.Time, data object) object {
 
 // send stores all events or none, and returns the answer to the first.
 func (m *member) send(ctx context.Context, events ...object) (ack, error) {
+	return m.sendFor(ctx, 0, events)
+}
+
+// sendFor returns the answer to event i.
+func (m *member) sendFor(ctx context.Context, i int, events []object) (ack, error) {
 	var acks []ack
 	if err := m.client.call(ctx, http.MethodPost, "/v1/events?wait=applied", events, &acks); err != nil {
 		return ack{}, err
@@ -47,7 +56,7 @@ func (m *member) send(ctx context.Context, events ...object) (ack, error) {
 		return ack{}, fmt.Errorf("%d answers to %d events", len(acks), len(events))
 	}
 	m.known.sequence = max(m.known.sequence, acks[len(acks)-1].Sequence)
-	return acks[0], nil
+	return acks[i], nil
 }
 
 func (m *member) join(ctx context.Context) error {
@@ -74,7 +83,7 @@ func (m *member) join(ctx context.Context) error {
 }
 
 func (r *Reporter) grant(ctx context.Context) error {
-	answer, err := r.member.send(ctx, r.termEvents()...)
+	answer, err := r.sendTerm(ctx)
 	if err == nil && answer.Verdict != "applied" && answer.Verdict != "duplicate" {
 		r.config.Logger.Error(nil, "journald does not accept the term", "verdict", answer.Verdict, "reason", answer.Reason)
 	}
@@ -82,11 +91,46 @@ func (r *Reporter) grant(ctx context.Context) error {
 	return err
 }
 
-// termEvents follow any session, because the Lease guarantees its end. The token
+// sendTerm first revokes the previous term, if a witness has released its Lease. The grant
+// matters more than that reason, so it is also sent if the revoke is refused.
+func (r *Reporter) sendTerm(ctx context.Context) (ack, error) {
+	crashed := r.term.Load().predecessor
+	if candidate, session := r.termOf(ctx, crashed); session != "" && r.config.IsHeld() {
+		data := object{"session": session, "reason": crashed.Ended.Reason}
+		revoke := r.event("revoke", crashed.Ended.At, data)
+		data["candidate"] = candidate
+		if answer, err := r.member.sendFor(ctx, 1, append([]object{revoke}, r.termEvents(session)...)); err == nil {
+			return answer, nil
+		}
+	}
+	return r.member.send(ctx, r.termEvents(anySession)...)
+}
+
+// termOf returns the open term of a crashed holder, if there is one. Its name may be that of a further process of its pod.
+func (r *Reporter) termOf(ctx context.Context, crashed witness.Holding) (candidate, session string) {
+	var c struct {
+		Term struct {
+			Candidate string `json:"candidate"`
+			Session   string `json:"session"`
+		} `json:"term"`
+	}
+	path := "/v1/groups/" + url.PathEscape(r.config.Group) + "/components/" + url.PathEscape(r.config.Component)
+	if crashed.Ended == nil || !r.known.repeatedAt.IsZero() || r.member.client.call(ctx, http.MethodGet, path, nil, &c) != nil {
+		return "", ""
+	}
+	if pod, _, _ := strings.Cut(c.Term.Candidate, ":"); pod != crashed.Candidate || c.Term.Session == r.known.session {
+		return "", ""
+	}
+	return c.Term.Candidate, c.Term.Session
+}
+
+const anySession = "*"
+
+// termEvents may follow any session, because the Lease guarantees its end. The token
 // keeps a late report from displacing a successor.
-func (r *Reporter) termEvents() []object {
+func (r *Reporter) termEvents(follows string) []object {
 	t := r.term.Load()
-	grant := object{"session": r.known.session, "follows": "*"}
+	grant := object{"session": r.known.session, "follows": follows}
 	if t.token != 0 {
 		grant["lock"] = object{"kind": "k8s/lease", "revision": t.token}
 	}
@@ -135,7 +179,7 @@ func (r *Reporter) farewell(hasStopped bool, failure error) (events []object) {
 	}
 	if hasStopped || ((failure != nil || !isLast) && r.config.IsHeld()) {
 		if r.known.granted == 0 {
-			events = r.termEvents()
+			events = r.termEvents(anySession)
 		}
 		events = append(events, r.event(end, time.Now(), object{"session": r.known.session, "reason": reason}))
 	}

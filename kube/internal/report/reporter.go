@@ -14,6 +14,8 @@ import (
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
 // Config describes the candidate in one election.
@@ -41,8 +43,9 @@ type Reporter struct {
 }
 
 type term struct {
-	token uint64
-	since time.Time
+	token       uint64
+	since       time.Time
+	predecessor witness.Holding
 }
 
 // New only logs a mistake in the environment, which must not stop the election.
@@ -59,9 +62,9 @@ func New(c Config) *Reporter {
 }
 
 // Lead reports the beginning of the term.
-func (r *Reporter) Lead(token uint64) {
+func (r *Reporter) Lead(token uint64, predecessor witness.Holding) {
 	r.health.noteElection()
-	r.term.Store(&term{token, time.Now()})
+	r.term.Store(&term{token, time.Now(), predecessor})
 	r.signal()
 }
 

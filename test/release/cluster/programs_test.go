@@ -54,7 +54,7 @@ func (p program) endure(t *testing.T) {
 	p.Run(fmt.Sprintf(`for file in $(grep -lxz HOSTNAME=%s /proc/[0-9]*/environ 2>/dev/null); do dir=${file%%/*}; `+
 		`if grep -qsP '^NSpid:.*\t1$' $dir/status; then kill -KILL ${dir##*/}; echo stop 0 killed >>%s; fi; done; grep killed %[2]s`, second, log))
 	p.Await("tail -n 1 "+log, "start …")
-	p.Await("journald history -o wide works/leases/"+p.app, "…stopped renewing…")
+	p.Await("journald history -o wide works/leases/"+p.app, "…as witnessed by the kernel…")
 	third := p.settle()
 
 	node := p.Run("kubectl -n works get pod -o jsonpath={.spec.nodeName} " + third)

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -34,19 +35,23 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	}
 	done := make(chan struct{})
 	var feeder sync.WaitGroup
+	send := func(value any) { _ = binary.Write(orders, binary.NativeEndian, value) } // a lost guard shows below
 	feeder.Go(func() {
-		send := func(o order) { _ = binary.Write(orders, binary.NativeEndian, o) } // a lost guard shows below
-		send(j.order())
-		j.feed(ctx, done, send)
+		first := j.order()
+		first.WillSize = uint32(len(j.Will))
+		send(first)
+		send(j.Will)
+		j.feed(ctx, done, func(o order) { send(o) })
 	})
 
 	var group int32
 	var result outcome
 	lost := errors.Join(binary.Read(reports, binary.NativeEndian, &group), binary.Read(reports, binary.NativeEndian, &result))
 	close(done)
+	feeder.Wait()
+	send(order{IsLast: true})
 	err = errors.Join(orders.Close(), reports.Close())
 	state, waitErr := guard.Wait()
-	feeder.Wait()
 	if lost == nil {
 		return result.result()
 	}
@@ -97,20 +102,21 @@ func (j *Job) forkGuard(path string, orders, reports uintptr) (*os.Process, erro
 
 var errNoParent = errors.New(GuardCommand + " is started by `journald run`")
 
-// Guard is the whole work of the guard's process, which must exit afterwards.
-func Guard(args []string) error {
+// Guard is the work of the guard's process, which must exit afterwards. It returns the
+// job's will if it has proof that its parent and all processes of the command have ended.
+func Guard(args []string) (will []byte, err error) {
 	var orders, reports uintptr
 	if len(args) < 2 {
-		return errNoParent
+		return nil, errNoParent
 	} else if _, err := fmt.Sscanf(args[0], "%d,%d", &orders, &reports); err != nil {
-		return errNoParent
+		return nil, errNoParent
 	}
 	syscall.CloseOnExec(int(orders))
 	syscall.CloseOnExec(int(reports))
 	return guardCommand(args[1:], os.NewFile(orders, "orders"), os.NewFile(reports, "reports"))
 }
 
-func guardCommand(command []string, in, out *os.File) error {
+func guardCommand(command []string, in, out *os.File) (will []byte, err error) {
 	report := func(value any) { _ = binary.Write(out, binary.NativeEndian, value) } // the reader may have been killed
 
 	// systemd signals all processes of a unit. Ignored signals would be inherited, so they are caught.
@@ -120,7 +126,11 @@ func guardCommand(command []string, in, out *os.File) error {
 
 	var first order
 	if binary.Read(in, binary.NativeEndian, &first) != nil {
-		return errNoParent
+		return nil, errNoParent
+	}
+	will = make([]byte, first.WillSize)
+	if _, err := io.ReadFull(in, will); err != nil {
+		return nil, errNoParent
 	}
 	fuse, err := newFuse()
 	if err != nil {
@@ -130,14 +140,14 @@ func guardCommand(command []string, in, out *os.File) error {
 	if bootclock.Now() >= first.StopAt {
 		report(int32(0))
 		report(outcome{Stopped: true})
-		return nil
+		return nil, nil
 	}
 
 	t, err := startTree(command, first.Ignored)
 	if err != nil {
 		report(int32(0))
 		report(outcome{Exit: Exit{Code: exitCannotRun}})
-		return err
+		return nil, err
 	}
 	report(int32(t.pid))
 
@@ -153,5 +163,18 @@ func guardCommand(command []string, in, out *os.File) error {
 		result.Exit.Interrupted = true
 	}
 	report(result)
-	return nil
+	if !seesAllDescendants || saysGoodbye(orders) {
+		return nil, nil
+	}
+	return will, nil
+}
+
+// saysGoodbye is false if the parent dies, which may be just after the command if both are killed.
+func saysGoodbye(orders <-chan order) bool {
+	for o := range orders {
+		if o.IsLast {
+			return true
+		}
+	}
+	return false
 }

@@ -40,6 +40,9 @@ type Job struct {
 	// IsMixed sends the stop signal to the command alone, and SIGTERM to its children when it has ended.
 	IsMixed bool
 
+	// Will is returned by [Guard] if this process is killed.
+	Will []byte
+
 	StopSignal func() syscall.Signal
 	Signals    <-chan os.Signal // passed on to the command
 }
@@ -53,6 +56,8 @@ type order struct {
 	Ignored        signalSet
 	Stops          bool // begins the grace
 	IsMixed        bool
+	IsLast         bool   // the outcome has arrived
+	WillSize       uint32 // of the will that follows the first order
 }
 
 // signalSet has a bit for each of the classic signals.

@@ -41,6 +41,9 @@ func tryExec(path string) error {
 	return err
 }
 
+// seesAllDescendants holds because of adoptOrphans.
+const seesAllDescendants = true
+
 // adoptOrphans keeps a process among the descendants when its parent has ended.
 func adoptOrphans() error {
 	return os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))

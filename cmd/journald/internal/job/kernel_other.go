@@ -14,7 +14,7 @@ func (strays) signalAll(group int, s syscall.Signal) (isAlive bool) {
 	return group != 0 && syscall.Kill(-group, s) == nil
 }
 
-const descriptorDir = "/dev/fd"
+const descriptorDir, seesAllDescendants = "/dev/fd", false
 
 func tryExec(string) error               { return nil }
 func ownProgram() (string, error)        { return os.Executable() }

@@ -103,4 +103,4 @@ func Notify(chan<- os.Signal) {}
 func ReapOrphans(context.Context) {}
 
 // Guard is not used on Windows.
-func Guard([]string) error { return errors.ErrUnsupported }
+func Guard([]string) (will []byte, err error) { return nil, errors.ErrUnsupported }

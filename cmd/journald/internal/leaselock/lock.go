@@ -2,7 +2,7 @@
 // client-go it tells how much of the lease is left, renews it until the work has
 // stopped, and links no clientset.
 //
-// A contender takes the Lease by a conditional write, if its holder has released it, or
+// A contender takes the Lease by a conditional write, if its holder or a witness has released it, or
 // if the contender has seen it unchanged for its duration. A missing Lease is not free,
 // since it may have been deleted under a holder. It is created blank and waited out,
 // and in that time only such a holder may take it.
@@ -10,6 +10,7 @@ package leaselock
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/witness"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
@@ -37,6 +39,8 @@ type Options struct {
 	Identity        string        // of this process alone
 	Duration        time.Duration // whole seconds, and the same for all contenders
 	Logger          *slog.Logger
+	// Holding is shown to the standbys. It gets a new ID for each term.
+	Holding witness.Holding
 	// OnWait is called whenever the contender has to wait. holder is "" unless that was seen to renew.
 	OnWait func(holder string)
 }
@@ -52,6 +56,10 @@ type Lock struct {
 	// nor an edit of the metadata starts the wait anew, or a dead holder could stay for ever.
 	seen      *coordination.Lease
 	seenSince time.Duration
+
+	standby     witness.Standby
+	witnessed   chan struct{}
+	predecessor witness.Holding
 }
 
 // New returns a lock. It does not connect yet.
@@ -61,8 +69,13 @@ func New(config *rest.Config, opts Options) (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Lock{Options: opts, api: clients[0]}, nil
+	l := &Lock{Options: opts, api: clients[0], witnessed: make(chan struct{}, 1)}
+	l.standby.Candidate, l.standby.Wake, l.standby.Kubelet = opts.Holding.Candidate, l.witnessed, kubeclient.Kubelet(l.api, opts.Logger)
+	return l, nil
 }
+
+// Predecessor returns the holding before the present one. It is for the work of [Lock.Hold].
+func (l *Lock) Predecessor() witness.Holding { return l.predecessor }
 
 // Remaining returns the time until another may take the Lease, and its whole duration.
 func (l *Lock) Remaining() (left, whole time.Duration) {
@@ -103,16 +116,26 @@ func (l *Lock) Hold(ctx context.Context, work func(context.Context) error) error
 }
 
 func (l *Lock) acquire(ctx context.Context) (*coordination.Lease, error) {
+	defer l.standby.Stop()
 	for ctx.Err() == nil {
 		lease, err := l.read(ctx)
 		if err != nil {
 			return nil, err
+		}
+		l.predecessor = holdingOf(lease)
+		if proof := l.standby.Check(ctx, l.predecessor); proof != nil {
+			l.Logger.Info("releasing the Lease of a crashed holder", "holder", l.predecessor.Candidate, "reason", proof.Reason)
+			if err := l.ReleaseFor(ctx, l.predecessor.ID, proof); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		if wait := l.observe(lease); wait > 0 {
 			l.awaitChange(ctx, lease.ResourceVersion, wait)
 			continue
 		}
 
+		l.Holding.ID = rand.Text()
 		lease.Spec.AcquireTime, lease.Spec.LeaseTransitions = new(meta.NowMicro()), new(valueOf(lease.Spec.LeaseTransitions)+1)
 		if err := l.renew(context.WithoutCancel(ctx), lease); apierrors.IsConflict(err) {
 			continue
@@ -164,10 +187,19 @@ func isBlank(lease *coordination.Lease) bool {
 	return valueOf(lease.Spec.HolderIdentity) == "" && lease.Spec.RenewTime == nil
 }
 
-// awaitChange returns when the Lease may have changed. If it can't watch, it polls.
+// awaitChange returns when the Lease may have changed, or its holder has crashed. If it can't watch, it polls.
 func (l *Lock) awaitChange(ctx context.Context, version string, atMost time.Duration) {
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
 	ctx, cancel := context.WithTimeout(ctx, atMost)
 	defer cancel()
+	waiting.Go(func() {
+		select {
+		case <-l.witnessed:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
 	events, err := l.request("GET").Param("watch", "true").Param("resourceVersion", version).
 		Param("fieldSelector", "metadata.name="+l.Name).Stream(ctx)
 	if err == nil {
@@ -224,26 +256,57 @@ func (l *Lock) renew(ctx context.Context, lease *coordination.Lease) error {
 	sent := bootclock.Now()
 	lease.Spec.HolderIdentity, lease.Spec.RenewTime = new(l.Identity), new(meta.NowMicro())
 	lease.Spec.LeaseDurationSeconds = new(int32(l.Duration / time.Second))
-	err := l.write(ctx, l.request("PUT").Name(l.Name), lease)
+	err := l.update(ctx, lease, l.Holding)
 	if err == nil {
 		l.expiry.Store(int64(sent + l.Duration))
 	}
 	return err
 }
 
-// release also removes the time of the acquisition. That tells it from the edit of
-// somebody who empties the holder to force a failover, while the work still runs.
 func (l *Lock) release(ctx context.Context) error {
+	return l.releaseIf(ctx, func(lease *coordination.Lease) (witness.Holding, bool) {
+		return witness.Holding{}, valueOf(lease.Spec.HolderIdentity) == l.Identity
+	})
+}
+
+// ReleaseFor releases the Lease as a witness, if it still shows the holding that has ended.
+func (l *Lock) ReleaseFor(ctx context.Context, holding string, proof *witness.Proof) error {
+	return l.releaseIf(ctx, func(lease *coordination.Lease) (witness.Holding, bool) {
+		h := holdingOf(lease)
+		isHeld := h.ID == holding && h.Ended == nil
+		h.Ended = proof
+		return h, isHeld
+	})
+}
+
+// releaseIf also removes the time of the acquisition. That tells it from the edit of
+// somebody who empties the holder to force a failover, while the work still runs.
+func (l *Lock) releaseIf(ctx context.Context, isOver func(*coordination.Lease) (witness.Holding, bool)) error {
 	for {
 		lease, err := l.read(ctx)
-		if err != nil || valueOf(lease.Spec.HolderIdentity) != l.Identity {
+		if err != nil {
 			return err
 		}
+		h, ok := isOver(lease)
+		if !ok {
+			return nil
+		}
 		lease.Spec.HolderIdentity, lease.Spec.AcquireTime, lease.Spec.RenewTime = new(""), nil, new(meta.NowMicro())
-		if err := l.write(ctx, l.request("PUT").Name(l.Name), lease); !apierrors.IsConflict(err) {
+		if err := l.update(ctx, lease, h); !apierrors.IsConflict(err) {
 			return err
 		}
 	}
+}
+
+func holdingOf(lease *coordination.Lease) witness.Holding {
+	return witness.HoldingOf(lease.Annotations, valueOf(lease.Spec.RenewTime).Time)
+}
+
+func (l *Lock) update(ctx context.Context, lease *coordination.Lease, h witness.Holding) (err error) {
+	if lease.Annotations, err = h.Annotate(lease.Annotations, lease.Spec.RenewTime.Time); err != nil {
+		return err
+	}
+	return l.write(ctx, l.request("PUT").Name(l.Name), lease)
 }
 
 // read returns the Lease, and creates a blank one if there is none.

@@ -1,0 +1,12 @@
+//go:build !linux
+
+package witness
+
+// leaveTrace does nothing, since only Linux has traces.
+func leaveTrace(_, _ string) (erase func(), err error) { return func() {}, nil }
+
+// CheckTrace finds no trace.
+func CheckTrace(string) (proof *Proof, exists bool) { return nil, false }
+
+// EraseTrace does nothing.
+func EraseTrace(string) {}

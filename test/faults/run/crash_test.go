@@ -1,0 +1,58 @@
+//go:build faults && linux
+
+package run_test
+
+import (
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+)
+
+// No test waits for so long a lease.
+const endless = "defaults: {policy: {election: managed, lease: {duration: 1h}}}"
+
+func TestGuardReleasesAlsoOnReleasedServers(t *testing.T) {
+	t.Parallel()
+	for _, release := range journald.Releases(t) {
+		address := testenv.FreeAddresses(t, 1)[0]
+		start(t, exec.CommandContext(t.Context(), release.Path,
+			"serve", "--listen", address, "--data", t.TempDir(), "--config", writeProgram(t, endless)))
+		u := user{t, []string{"JOURNALD_SERVER=http://" + address}}
+		a, b := u.pair("shop")
+		a.signal(syscall.SIGKILL)
+		b.says("works as")
+	}
+}
+
+// See rule LockDelay.
+func TestWhyNamesTheWitnessAndTheDelay(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, strings.Replace(endless, "1h", "1h, lockDelay: 1h", 1)))
+	a, b := u.pair("shop")
+	a.signal(syscall.SIGKILL)
+	u.await("why shop/job", "lease.lockDelay allows no successor before")
+	u.await("why shop/job", "as witnessed by its guard")
+	require.NotContains(t, b.String(), "works as")
+	u.run(0, "verify")
+}
+
+func TestLeaseIsReleasedAfterItsLockDelay(t *testing.T) {
+	t.Parallel()
+	kubeconfig, _, _ := pod(t)
+	line, job := "run shop/beat --lease beat --lease-duration 1h --kubeconfig "+kubeconfig+" --", writeJob(t, "")
+	require.Contains(t, user{t, []string{"JOURNALD_LOCK_DELAY=2"}}.run(2, line+" true"), "is not a duration")
+	u := user{t, []string{"JOURNALD_LOCK_DELAY=2s"}}
+	a := u.start(line, job).says(" started\n")
+	b := u.start(line, job).says("waiting for the Lease")
+	killed := time.Now()
+	a.signal(syscall.SIGKILL)
+	require.NotContains(t, b.says(" started\n").String(), "two jobs")
+	require.Greater(t, time.Since(killed), 2*time.Second)
+}
