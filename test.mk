@@ -95,10 +95,11 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities
+CHAOS_RUN ?= Loss|Mix|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities|Witnesses
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
+CHAOS_KILLS ?= 24
 CHAOS_MIX ?= 60
 CHAOS_TRUTH ?= 0
 CHAOS_CARELESS ?= 0
@@ -107,10 +108,11 @@ CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet
+CHAOS_RUN ?= Loss|Mix|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet|Witnesses
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6
+CHAOS_KILLS ?= 500
 CHAOS_MIX ?= 3600
 CHAOS_TRUTH ?= 3600
 CHAOS_CARELESS ?= 3600
@@ -129,7 +131,7 @@ CHAOS_UNBATCHED := bin/journald-bca89ea
 chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) $(CHAOS_UNBATCHED) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
 		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
-		CHAOS_CARELESS='$(CHAOS_CARELESS)' \
+		CHAOS_CARELESS='$(CHAOS_CARELESS)' CHAOS_KILLS='$(CHAOS_KILLS)' \
 		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_DIR='$(CHAOS_DIR)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
 		CHAOS_UNBATCHED='$(abspath $(CHAOS_UNBATCHED))' \
 		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \

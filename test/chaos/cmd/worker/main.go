@@ -94,6 +94,11 @@ func main() {
 func (w *worker) work(ctx context.Context) error {
 	for began := time.Now().UnixNano(); ctx.Err() == nil; {
 		fmt.Println(time.Now().UnixNano(), began, w.name, w.name)
+		if os.Rename(w.name+".spawn", w.name+".daemon") == nil {
+			if err := w.startDaemon(ctx, began); err != nil {
+				return err
+			}
+		}
 		if os.Remove(w.name+".crash") == nil { // the test asks for that
 			os.Exit(crashCode)
 		}
@@ -103,6 +108,14 @@ func (w *worker) work(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// startDaemon leaves a process that does the same work for as long as a file exists.
+func (w *worker) startDaemon(ctx context.Context, began int64) error {
+	const script = `trap '' TERM; while [ -e $0.daemon ]; do echo $(date +%s%N) $1 $0 daemon; sleep 0.1; done`
+	daemon := exec.CommandContext(ctx, "setsid", "--fork", "sh", "-c", script, w.name, strconv.FormatInt(began, 10))
+	daemon.Stdout = os.Stdout
+	return daemon.Run()
 }
 
 // elect runs client-go's elector for one leadership. It releases the Lease when
