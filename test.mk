@@ -35,7 +35,7 @@ test: build ### run the tests that need only Go, in a few minutes
 	} 2>&1 | tee -a bin/test.log | \
 		awk '/^ok / {n++; next} !/^(\?|go: downloading) / {print} END {print n+0, "packages passed."}'
 	@echo 'make test-all adds the linter, the race detector, real servers (Kubernetes, ZooKeeper, Flink, Druid,'
-	@echo 'Chromium), kills and outages, and a release. It needs Debian, root and over an hour.'
+	@echo 'Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
 
 .PHONY: test-all
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)

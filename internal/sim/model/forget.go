@@ -37,6 +37,9 @@ func (m *Model) noteUse(e *journal.Event) {
 func (m *Model) forget(c *component, d *journal.Forget) {
 	delete(m.components, c.name)
 	for _, name := range d.Candidates {
+		for _, c := range m.components { // as after a leave
+			delete(c.failedToConfirm, m.candidate(name).process())
+		}
 		delete(m.candidates, name)
 	}
 }
