@@ -483,3 +483,23 @@ func TestLockOfASlowClockInAListEndsItsTerm(t *testing.T) {
 		s.requireState("leases/lock", "vacant: unmeasured")
 	})
 }
+
+func TestLockOfASlowClockAfterAVacancyEndsItsTerm(t *testing.T) {
+	play(t, "the holder has reported its grant", func(s scene) {
+		s.start()
+		s.hold(s.T, "a", 0)
+		s.wait(20 * time.Second)
+		s.setNetwork(cut)
+		s.wait(2 * time.Second)
+		s.write("lock", heldBy("b", time.Now().Add(-time.Hour), time.Now().Add(-time.Hour)))
+		s.j.Append(journal.Event{
+			ID: "1", Source: "candidate/b", Group: "default", Component: "leases/lock", Data: &journal.Grant{Candidate: "b", Session: "own"},
+		})
+		s.wait(time.Minute)
+		s.write("other", heldBy("", time.Now(), time.Now()))
+		s.dropWatchCache()
+		s.setNetwork(connected)
+		s.wait(time.Minute)
+		s.requireState("leases/lock", "vacant: unmeasured")
+	})
+}

@@ -106,6 +106,9 @@ func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
 	} else if l.maybeExpired && l.patroni == nil && time.Since(c.at) > abandonedAfter {
 		c.end = journal.EndAbandoned
 	}
+	if l.isUndated && l.reportedSessions[l.key()] == "" { // that vacancy was before this holder, which may have reported its term
+		delete(l.reportedSessions, l.key())
+	}
 	l.lapsed, l.maybeExpired = true, false
 	if t.holdBack(l, c) {
 		return
