@@ -58,7 +58,7 @@ func (t *tree) poll() (isGone bool) {
 		pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG|syscall.WUNTRACED, nil)
 		switch {
 		case errors.Is(err, syscall.ECHILD):
-			return !t.strays.signalAll(t.pid, 0)
+			return seesAllDescendants || !t.strays.signalAll(t.pid, 0)
 		case pid <= 0:
 			return false
 		case pid != t.pid:
