@@ -134,6 +134,17 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 }
 
+// latestOwnStop returns the time up to which a recorded stop is better than an observer's date for the end of
+// the open term. The leave of a restarted process says nothing about that.
+func (f *recordApplier) latestOwnStop(ended time.Time) time.Time {
+	t := f.component.Term
+	k := f.group.Candidates[t.Candidate]
+	if k != nil && t.Incarnation != "" && k.Incarnation != t.Incarnation && !t.Released && f.group.has(feature.Failures) {
+		return ended
+	}
+	return maxTime(ended, f.occurredAt)
+}
+
 // forgetStopAfter drops a stop that is later than the loss of the holder's lock, such as
 // that of its leave. After a lapse that leave was no orderly end either.
 func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
@@ -252,6 +263,9 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 // its cause, or has never worked, so that the gap is still that of the one before.
 func (f *recordApplier) isVacancyKnown(d *journal.Revoke) bool {
 	c := f.component
+	if t := c.Term; t.HasLapsed() && t.Released && f.group.HolderLeft(t) == 0 && f.group.has(feature.Failures) {
+		return true // a release after the lapse makes that no orderly end
+	}
 	return (c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero()) || (f.hasReportedLoss() && d.End != journal.EndDeleted)
 }
 

@@ -506,7 +506,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 	}
 	if f.group.has(feature.Downtime) {
 		if f.record.Event.Role() == journal.RoleObserver {
-			c.forgetStopAfter(maxTime(ended, f.occurredAt), d.Lease != nil)
+			c.forgetStopAfter(f.latestOwnStop(ended), d.Lease != nil)
 		}
 		f.stopWork(c, ended)
 		f.noteRevokeReason(d)

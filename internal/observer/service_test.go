@@ -380,3 +380,23 @@ func TestTermThatIsReportedDuringASlowLookup(t *testing.T) {
 		require.Equal(t, []string{"b", "a"}, holders(j))
 	})
 }
+
+func TestLeaveOfARestartedProcessDatesNoTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		report(j, "a", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{lock.Component}})
+		reportTerm(j, "a")
+		record(t, r, heldBy("a", "1", time.Now()))
+		sleep.For(t.Context(), time.Minute)
+		renewed := time.Now()
+		report(j, "a", &journal.Join{Candidate: "a", Incarnation: "2", Components: []string{lock.Component}})
+		sleep.For(t.Context(), 10*time.Second)
+		j.Append(journal.Event{
+			ID: "leave", Source: "candidate/a", Group: lock.Group, Data: &journal.Leave{Candidate: "a", Incarnation: "2", Reason: "shutdown"},
+		})
+		sleep.For(t.Context(), 10*time.Second)
+		record(t, r, expired(renewed))
+		require.WithinDuration(t, renewed, history(j)[0].Period().Until, 0)
+	})
+}

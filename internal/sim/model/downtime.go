@@ -63,7 +63,7 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 				m.strike(t)
 			}
 		}
-	case c.loss.isFailure, c.loss.isLost && t.released:
+	case c.loss.isFailure, c.loss.isLost && t.released, t.hasLapsed && t.released && !m.candidate(t.Candidate).hasLeft:
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
 		c.loss.isOrderly, c.loss.isLapse = true, false
