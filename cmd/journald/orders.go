@@ -102,7 +102,8 @@ func newTransfer(r *remote) *cobra.Command {
 		"Transfer leadership to another candidate: to the one in --to, or to the best one. "+
 			"The holder yields: it stops its\n"+
 			"work and releases the term. "+
-			"A candidate that is not fit to take over is refused, unless --force is set.\n\n"+
+			"A candidate that is not fit to take over is refused, unless --force is set. "+
+			"That includes the former leader, which is held down for health.holdDown, by default a minute.\n\n"+
 			"With --wait the command ends when the new leader has confirmed and all "+
 			"targets show it. It prints the steps to\n"+
 			"standard error. --timeout limits the time.",
