@@ -124,3 +124,17 @@ func TestEndOfATermIsNoProof(t *testing.T) {
 	defer EraseTrace(id)
 	requireNoProof(t, id)
 }
+
+func TestProcessThatMayHaveTheMarkerPreventsProof(t *testing.T) {
+	m := newMark("MARKER=" + rand.Text())
+	for _, environment := range [][]string{{m.Variable}, {}} {
+		daemon := leader{Cmd: exec.CommandContext(t.Context(), "sleep", "600")}
+		daemon.Env = environment
+		require.NoError(t, daemon.Start())
+		require.False(t, m.isGone())
+		daemon.kill(t)
+		require.False(t, m.mayBeOn(fmt.Sprint("/proc/", daemon.Process.Pid)))
+	}
+	m.Namespaces = "others"
+	require.False(t, m.isGone())
+}

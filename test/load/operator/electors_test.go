@@ -5,6 +5,8 @@ package operator_test
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"strconv"
 	"testing"
 	"time"
 
@@ -18,6 +20,13 @@ func (d *deployment) patchLease(patch string) {
 	require.NoError(d.t, err)
 }
 
+// killWithGuard leaves no witness, so the Lease has to expire.
+func (r *replica) killWithGuard() {
+	const script = `kill -STOP $0 && kill -KILL $(cat /proc/$0/task/*/children) $0`
+	require.NoError(r.t, exec.Command("sh", "-c", script, strconv.Itoa(r.cmd.Process.Pid)).Run())
+	<-r.ended
+}
+
 // The module kube and `journald run` have an elector each. The end of each case checks that no two have led at once.
 func TestBothElectors(t *testing.T) {
 	t.Parallel()
@@ -29,10 +38,10 @@ func TestBothElectors(t *testing.T) {
 	}{
 		"released": {end: func(_ *deployment, r *replica) { r.terminate() }, within: leaseDuration / 2},
 		"killed and annotated": {
-			end: func(_ *deployment, r *replica) { r.kill() }, meanwhile: `{"metadata": {"annotations": {"tool": "%d"}}}`, within: 2 * leaseDuration,
+			end: func(_ *deployment, r *replica) { r.killWithGuard() }, meanwhile: `{"metadata": {"annotations": {"tool": "%d"}}}`, within: 2 * leaseDuration,
 		},
 		"killed and deleted": {end: func(d *deployment, r *replica) {
-			r.kill()
+			r.killWithGuard()
 			require.NoError(d.t, d.leases.Delete(d.t.Context(), "billing", metav1.DeleteOptions{}))
 		}, reason: "may still work", within: 3 * leaseDuration},
 		"emptied": {end: func(d *deployment, r *replica) {
