@@ -271,7 +271,7 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 	case o.isJob && (err == nil || errors.Is(err, job.ErrStopped)):
 		o.endJob(exit, cmp.Or(err, context.Cause(term)))
 	case errors.Is(err, job.ErrStopped):
-		return fmt.Errorf("%w: %w", err, candidate.ErrLeaseLost)
+		return o.explainStop(err)
 	case err != nil:
 		o.end(&exitError{code: exitCannotRun, err: errtext.Failure(err)})
 	case term.Err() == nil || ctx.Err() != nil:
@@ -282,6 +282,14 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 	}
 	<-term.Done() // a term that ended before the shutdown could be granted to this process again
 	return err
+}
+
+// explainStop tells a killed guard from one that has ended with the lease.
+func (o *runCommand) explainStop(err error) error {
+	if errors.Is(err, job.ErrGuardEnded) && o.leadsNow().Leader {
+		return errtext.Failure(fmt.Errorf("its command was killed, since %w", job.ErrGuardEnded))
+	}
+	return fmt.Errorf("%w: %w", err, candidate.ErrLeaseLost)
 }
 
 // endJob ends the run after the only term of a job. stop is why its command was told to stop, or nil.

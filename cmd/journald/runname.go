@@ -19,9 +19,10 @@ type namesake struct {
 	run    *runCommand
 	client client.Client
 
-	sparesStandby bool   // after it has replaced this one, or the two would take turns
-	askedAt       uint64 // the epoch of its run during which journald was asked about the period
-	hasWarned     bool
+	sparesStandby     bool   // after it has replaced this one, or the two would take turns
+	askedAt           uint64 // the epoch of its run during which journald was asked about the period
+	hasWarned         bool
+	hasNamedSurvivors bool
 
 	revision uint64 // of its heartbeat
 	since    time.Time

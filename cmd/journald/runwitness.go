@@ -157,6 +157,7 @@ func (n *namesake) releaseIfDead(ctx context.Context, s *client.Standing) {
 		w.Component, w.Incarnation, w.Session = t.Component, t.Incarnation, t.Session
 		proof, _ := witness.CheckTrace(w.traceID())
 		if proof == nil {
+			n.nameSurvivors(w.traceID())
 			return false
 		}
 		err := w.report(ctx, n.client, proof)
@@ -165,6 +166,17 @@ func (n *namesake) releaseIfDead(ctx context.Context, s *client.Standing) {
 		}
 		return err == nil
 	})
+}
+
+func (n *namesake) nameSurvivors(trace string) {
+	if n.hasNamedSurvivors {
+		return
+	}
+	if pids := witness.Survivors(trace); len(pids) > 0 {
+		n.hasNamedSurvivors = true
+		n.run.logger.Warn("the previous run is dead, but processes that may be its own still run; "+
+			"unless they end, they will work beside the successor when the lease has expired", "pids", pids)
+	}
 }
 
 // appendGrant first revokes the previous term, if a witness has released its Lease.

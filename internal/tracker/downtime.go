@@ -28,6 +28,7 @@ type Delay struct {
 const (
 	Paused      = "pause"
 	NoStandby   = "no-standby"
+	LockDelay   = "lock-delay"
 	SlowStart   = "slow-start"
 	Unavailable = "journald-unavailable"
 )
@@ -113,6 +114,10 @@ func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays
 		since = back.Add(lease)
 	}
 	since = later(since, noticed)
+	if end := r.lockDelayEnd(last); !end.IsZero() {
+		add(LockDelay, end, last.Note.Stop)
+		since = later(since, end)
+	}
 	isFirstTry := r.Component.LastEndedTerm().Epoch == last.Epoch
 	if hasJustJoined {
 		add(NoStandby, joined, wait.Join)
@@ -122,6 +127,17 @@ func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays
 	since = later(gap.Since, t.Since)
 	add(SlowStart, gap.Until, t.ConfirmedBy)
 	return delays
+}
+
+// lockDelayEnd returns zero unless the present leader's election has waited for rule LockDelay.
+func (r *Reader) lockDelayEnd(last *Outline) time.Time {
+	delay := time.Duration(r.Group.Policy.Lease.LockDelay)
+	end := r.Find(last.Note.Stop).Time.Add(delay)
+	isLaterPolicy := end.Sub(r.Component.Term.Since) > time.Second
+	if delay == 0 || isLaterPolicy || !journal.IsFailure(last.Term(r.Find).Ending.Release) {
+		return time.Time{}
+	}
+	return end
 }
 
 // noticedAt returns the time at which the journal learned of a stop before the term ended, or zero.

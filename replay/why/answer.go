@@ -30,7 +30,7 @@ type Answer struct {
 	Cause    *words.Cause `json:"cause,omitzero"`
 	Downtime float64      `json:"downtimeSeconds,omitzero"`
 	// Previous is that last leader. Delays names what has made the downtime long: pause,
-	// no-standby, slow-start or journald-unavailable.
+	// lock-delay, no-standby, slow-start or journald-unavailable.
 	Previous string   `json:"previous,omitzero"`
 	Delays   []string `json:"delays,omitempty"`
 

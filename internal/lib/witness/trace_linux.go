@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -142,6 +143,27 @@ func identify(file *os.File) (string, error) {
 
 // CheckTrace returns a proof if the owner of a trace has ended with all its descendants, and then erases the trace.
 func CheckTrace(id string) (proof *Proof, exists bool) {
+	state, exists := readUnlocked(id)
+	if state == nil || !state.Family.isGone() || !state.Mark.isGone() {
+		return nil, exists
+	}
+	EraseTrace(id)
+	return newProof("its process has ended", "the kernel at its restart", state.Alive), true
+}
+
+// Survivors returns the processes that may be descendants of the dead owner of a marked trace.
+func Survivors(id string) []int {
+	state, _ := readUnlocked(id)
+	if state == nil || state.Mark == nil || state.Mark.Namespaces != namespaces() {
+		return nil
+	}
+	pids := append(state.Mark.find(), slices.DeleteFunc(state.Family.Members, hasEnded)...)
+	slices.Sort(pids)
+	return slices.Compact(pids)
+}
+
+// readUnlocked returns nil unless the trace is genuine, and nobody has its lock.
+func readUnlocked(id string) (_ *traceState, exists bool) {
 	file, err := os.OpenFile(tracePath(id), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, false
@@ -153,11 +175,10 @@ func CheckTrace(id string) (proof *Proof, exists bool) {
 	}
 	var state traceState
 	if syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil || json.NewDecoder(file).Decode(&state) != nil ||
-		state.File != identity || !state.Family.isGone() || !state.Mark.isGone() {
+		state.File != identity {
 		return nil, true
 	}
-	EraseTrace(id)
-	return newProof("its process has ended", "the kernel at its restart", state.Alive), true
+	return &state, true
 }
 
 // EraseTrace removes the trace of another process. That is always safe.

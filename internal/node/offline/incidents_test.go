@@ -42,6 +42,11 @@ func TestWhyNamesWhatMadeTheDowntimeLong(t *testing.T) {
 		require.True(t, strings.HasSuffix(a.Why.Summary(), want), a.Why.Summary())
 		require.Equal(t, 1, a.figures().Failovers, "also while the term is open")
 	}
+
+	records := scenariotest.Text(t, strings.Replace(led, "15s", "15s, lockDelay: 8s", 1)+standby+crash+wait+confirm+"]")
+	why := answersOn(t, records, records[len(records)-1].Time).Why
+	require.Equal(t, []string{"lock-delay"}, why.Delays)
+	require.Contains(t, why.Summary(), "The failover waited for lease.lockDelay until 00:01:08 UTC.")
 }
 
 func second(n int) time.Time { return time.Date(2020, 1, 1, 0, 0, n, 0, time.UTC) }

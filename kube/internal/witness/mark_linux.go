@@ -53,6 +53,16 @@ func (m *mark) isFound() bool {
 	return len(dirs) == 0 || slices.ContainsFunc(dirs, m.mayBeOn)
 }
 
+func (m *mark) find() (pids []int) {
+	dirs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, dir := range dirs {
+		if pid, err := strconv.Atoi(filepath.Base(dir)); err == nil && m.mayBeOn(dir) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
 func (m *mark) mayBeOn(dir string) bool {
 	if started, isProgram := startOf(dir); !isProgram || started < m.Since {
 		return false

@@ -12,3 +12,6 @@ func CheckTrace(string) (proof *Proof, exists bool) { return nil, false }
 
 // EraseTrace does nothing.
 func EraseTrace(string) {}
+
+// Survivors finds none.
+func Survivors(string) []int { return nil }

@@ -56,3 +56,37 @@ func TestLeaseIsReleasedAfterItsLockDelay(t *testing.T) {
 	require.NotContains(t, b.says(" started\n").String(), "two jobs")
 	require.Greater(t, time.Since(killed), 2*time.Second)
 }
+
+func TestKilledGuardIsAFailure(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, endless))
+	holder{process: u.start("run shop/job --", writeJob(t, "")).says(" started\n")}.signalGuard(syscall.SIGKILL)
+	u.await("history -o wide shop/job", "since its guard has ended")
+}
+
+// A released agent over NATS folds the policy and the witness's records itself.
+func TestReleasedAgentFollowsACrashedLeader(t *testing.T) {
+	t.Parallel()
+	for _, release := range journald.Releases(t) {
+		nats := testenv.FreeAddresses(t, 1)[0]
+		u := userOf(t, serve(t, strings.Replace(endless, "1h", "1h, lockDelay: 200ms", 1), "--nats-listen", nats))
+		a := u.start("run shop/job -- sh -c", worker).says("works as")
+		start(t, exec.CommandContext(t.Context(), release.Path, "agent", "--server", "nats://"+nats, "--config", writeProgram(t,
+			`{group: shop, candidate: old, components: [job], address: old, election: managed, probe: {off: true},
+  hooks: {onGranted: {command: ["true"]}, onRevoked: {command: ["true"]}}}`)))
+		u.await("get candidates -o name shop", "/old")
+		a.signal(syscall.SIGKILL)
+		u.await("get leaders", "confirmed old ")
+	}
+}
+
+func TestRestartNamesASurvivor(t *testing.T) {
+	t.Parallel()
+	u, job := userOf(t, serve(t, endless)), writeJob(t, `setsid sh -c 'echo "daemon $$"; exec "$@"' sh`)
+	a := holder{process: u.start("run shop/job --", job).says(" started\n").says("daemon ")}
+	a.signal(syscall.SIGSTOP)
+	a.signalGuard(syscall.SIGKILL)
+	a.signal(syscall.SIGKILL)
+	_, daemon, _ := strings.Cut(a.String(), "daemon ")
+	require.Regexp(t, `pids=.*\b`+strings.Fields(daemon)[0]+`\b`, u.start("run shop/job --", job).says("pids=").String())
+}

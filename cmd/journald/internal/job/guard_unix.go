@@ -59,7 +59,7 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	for make(strays).signalAll(int(group), syscall.SIGKILL) {
 		time.Sleep(stoppingCheckEvery)
 	}
-	return killedBy(syscall.SIGKILL), errors.Join(fmt.Errorf("%w: its guard has ended: %s", ErrStopped, state), err, waitErr)
+	return killedBy(syscall.SIGKILL), errors.Join(fmt.Errorf("%w: %w: %s", ErrStopped, ErrGuardEnded, state), err, waitErr)
 }
 
 func (j *Job) startGuard() (guard *os.Process, orders, reports *os.File, err error) {

@@ -27,6 +27,9 @@ const GuardCommand = "run-guard"
 // ErrStopped means that the command was stopped because its lease ran low.
 var ErrStopped = errors.New("the command was stopped before its lease could end")
 
+// ErrGuardEnded comes with ErrStopped if the command was killed because it had lost its guard.
+var ErrGuardEnded = errors.New("its guard has ended")
+
 // Lease returns the time until another holder may start, and the duration of a whole lease.
 type Lease func() (left, whole time.Duration)
 
