@@ -29,7 +29,7 @@ test: build ### run the tests that need only Go, in a few minutes
 	@bin/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
 	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
 	@{ failed=0; \
-		$(PLAINTEST) -p 8 -parallel 8 ./... || failed=1; \
+		$(PLAINTEST) -p 8 ./... || failed=1; \
 		(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
 		exit $$failed; \
 	} 2>&1 | tee -a bin/test.log | \

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,6 +20,7 @@ func TestMain(m *testing.M) {
 	if testenv.IsNATSNode() {
 		os.Exit(testenv.BeNATSNode())
 	}
+	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line overrides it
 	os.Exit(kube.Run(m))
 }
 
