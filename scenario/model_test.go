@@ -82,8 +82,9 @@ func TestRandomForgettingFollowsTheRules(t *testing.T) {
 // TestScenariosFollowTheRules compares the scenario files with the model, but
 // for those about matters that it does not cover.
 func TestScenariosFollowTheRules(t *testing.T) {
-	compared := 0
-	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
+	compared, files := 0, scenariofiles.Find(t, scenariofiles.All)
+	files["forgotten"] = "testdata/model/a-forgotten-candidate-gets-another-chance.yaml"
+	for name, file := range files {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
 		if !isModeled(s) {

@@ -103,7 +103,7 @@ func checkLeader(t *testing.T, a *Answer, g *view.Group, c *view.Component) {
 	t.Helper()
 	says := a.Points[0].Says
 	switch {
-	case c.Term == nil, c.Term.Released, g.HolderLeft(c.Term) != 0:
+	case c.Term == nil, c.Term.Released, g.HolderLeft(c.Term) != 0, c.Term.HasLapsed():
 		require.True(t, strings.HasPrefix(says, "Nobody "), says)
 	case c.Term.Confirmed:
 		require.Equal(t, c.Term.Candidate+" has led since "+words.Time(c.Term.Since)+".", says)
