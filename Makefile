@@ -83,6 +83,18 @@ bin/.api-%:
 types: $(NODE_PACKAGES) ## check the types of the web page's scripts
 	test/integrations/browser/node_modules/.bin/tsc -p test/integrations/browser
 
+PYTHON_LINTERS := bin/python-linters
+$(PYTHON_LINTERS): tools/requirements.txt
+	rm -rf $@ && python3 -m pip install --quiet --disable-pip-version-check --target $@ -r $<
+
+.PHONY: lint-examples
+lint-examples: $(NODE_PACKAGES) $(PYTHON_LINTERS) ## lint the examples for Python and Node, and check their types
+	$(PYTHON_LINTERS)/bin/ruff check --no-cache --line-length 140 --target-version py39 --select E,F,W,B,I,UP examples/python
+	PYTHONPATH=$(PYTHON_LINTERS) python3 -m mypy --strict --cache-dir bin/mypy examples/python
+	test/integrations/browser/node_modules/.bin/oxlint --deny-warnings examples/node
+	test/integrations/browser/node_modules/.bin/tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --target es2022 --module nodenext \
+		--typeRoots test/integrations/browser/node_modules/@types --types node examples/node/candidate.mjs
+
 # The linter vets for this system. The tests with a tag start programs that Windows lacks.
 .PHONY: crossvet
 crossvet: ## vet the source and the tests for macOS and Windows
@@ -92,7 +104,7 @@ crossvet: ## vet the source and the tests for macOS and Windows
 	CGO_ENABLED=0 go -C tools run ./crossvet windows ../kube -modfile=newest.mod
 
 .PHONY: lint
-lint: compat types crossvet ### check style, types, layers and formatting, and that go.mod is tidy
+lint: compat types lint-examples crossvet ### check style, types, layers and formatting, and that go.mod is tidy
 	$(LINTER) run ./...
 	GOOS=windows "$$($(subst tool -,tool -n -,$(LINTER)))" run ./internal/lib/disk ./internal/lib/program
 	@# The linter takes no -modfile, and the oldest client-go would take minutes to compile.

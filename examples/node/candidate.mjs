@@ -9,18 +9,19 @@ const tokenFile = process.env.JOURNALD_TOKEN_FILE;
 const me = { candidate: name, incarnation: randomUUID() };
 let cursor = "", epoch = 0, deadline = 0, stopped = false;
 
+/** @param {string} route @param {object} [fields] */
 async function post(route, fields) {
   const url = `${servers[0]}/v1/groups/${group}/components/${component}/${route}`;
   try {
-    const headers = { "Content-Type": "application/json" };
-    if (tokenFile) headers.Authorization = `Bearer ${readFileSync(tokenFile, "utf8").trim()}`;
+    const headers = new Headers({ "Content-Type": "application/json" });
+    if (tokenFile) headers.set("Authorization", `Bearer ${readFileSync(tokenFile, "utf8").trim()}`);
     const body = JSON.stringify({ ...me, ...fields });
     const response = await fetch(url, { method: "POST", headers, body, signal: AbortSignal.timeout(2500) });
     if (!response.ok) throw new Error(await response.text());
     return await response.json();
   } catch (error) {
-    console.error(url, String(error.cause ?? error));
-    servers.push(servers.shift());
+    console.error(url, String((error instanceof Error && error.cause) || error));
+    servers.push(...servers.splice(0, 1));
   }
 }
 

@@ -1,26 +1,35 @@
 """Works while journald elects it: python3 candidate.py GROUP COMPONENT NAME"""
-import json, os, pathlib, signal, sys, threading, time, uuid
-from urllib.request import HTTPError, Request, urlopen
+import json
+import os
+import signal
+import ssl
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Any
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
 
 group, component, name = sys.argv[1:]
 servers = os.environ.get("JOURNALD_SERVER", "http://127.0.0.1:8086").split(",")
-token_file = os.environ.get("JOURNALD_TOKEN_FILE")
-me = {"candidate": name, "incarnation": str(uuid.uuid4())}
+token_file, tls = os.environ.get("JOURNALD_TOKEN_FILE"), ssl.create_default_context()
+me = {"candidate": name, "incarnation": os.urandom(16).hex()}
 lock, epoch, deadline = threading.Lock(), 0, 0.0  # a step of work holds the lock
 
-def post(route, **fields):
+def post(route: str, **fields: object) -> Any:
     url = f"{servers[0]}/v1/groups/{group}/components/{component}/{route}"
     try:
-        headers = {"Authorization": "Bearer " + pathlib.Path(token_file).read_text().strip()} if token_file else {}
+        headers = {"Authorization": "Bearer " + Path(token_file).read_text().strip()} if token_file else {}
         try:
-            return json.load(urlopen(Request(url, json.dumps(me | fields).encode(), headers), timeout=2.5))
+            return json.load(urlopen(Request(url, json.dumps(me | fields).encode(), headers), timeout=2.5, context=tls))
         except HTTPError as refusal:
             raise OSError(refusal.read().decode().strip()) from refusal
     except Exception as error:
         print(url, error, file=sys.stderr)
         servers.append(servers.pop(0))
 
-def campaign(cursor=""):
+def campaign(cursor: str = "") -> None:
     global epoch, deadline
     while True:
         with lock:
