@@ -1,0 +1,82 @@
+//go:build servers
+
+package failover_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+)
+
+// BenchmarkCampaignHandOver measures the time from a leader's resignation, or from an operator's transfer, until
+// the successor works. Clients of the route campaign take turns with Go candidates, which are the baseline.
+func BenchmarkCampaignHandOver(b *testing.B) {
+	for _, way := range []string{"resign", "transfer"} {
+		b.Run(way, func(b *testing.B) {
+			all := newCandidates(b, bin.Start(b, serveArgs(b, "defaults: {policy: {"+managed+", flapping: 1000}}")...))
+			defer all.stop()
+			var took [2][]time.Duration
+			var leave [2]func()
+			for i := range handOvers + 1 {
+				for kind, add := range []func(name, component string) func(){all.addCaller, all.add} {
+					name, component := fmt.Sprint("k", kind, "-", i), fmt.Sprint("c", kind)
+					former := leave[kind]
+					if leave[kind] = add(name, component); former == nil {
+						<-all.leads
+						continue
+					}
+					sleep.For(b.Context(), 100*time.Millisecond)
+					began := time.Now()
+					if way == "transfer" {
+						all.running.Go(func() { all.post(all.ctx, component+"/transfer", map[string]string{"to": name, "actor": "a", "reason": "r"}) })
+					} else {
+						former()
+					}
+					require.Equal(b, name, <-all.leads)
+					took[kind] = append(took[kind], time.Since(began))
+					former()
+				}
+			}
+			compare(b, "p50", percentile(took[0], 50), percentile(took[1], 50))
+			compare(b, "p90", percentile(took[0], 90), percentile(took[1], 90))
+		})
+	}
+}
+
+func (c *candidates) addCaller(name, component string) (leave func()) {
+	ctx, leave := context.WithCancel(c.ctx)
+	c.running.Go(func() {
+		request := api.Campaign{Candidate: name, Incarnation: "1", WaitMs: 1000}
+		for ctx.Err() == nil {
+			answer := c.post(ctx, component+"/campaign", request)
+			if answer.Leads && request.Epoch == 0 {
+				c.leads <- name
+			}
+			request.Cursor, request.Epoch = answer.Cursor, answer.Epoch
+		}
+		c.post(c.ctx, component+"/resign", api.Resignation{Candidate: name, Incarnation: "1"})
+	})
+	return leave
+}
+
+func (c *candidates) post(ctx context.Context, path string, request any) (answer api.CampaignResult) {
+	body, err := json.Marshal(request)
+	if err == nil {
+		body, err = web.Do(ctx, http.MethodPost, c.p.URL()+"/v1/groups/g/components/"+path, body)
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &answer)
+	}
+	if err != nil && ctx.Err() == nil {
+		c.b.Error(err)
+	}
+	return answer
+}
