@@ -10,7 +10,7 @@ func (l *leaseTracker) noteHeard(lease *candidateLease) {
 	h, before := lease.holder, lease.heardAtSequence
 	lease.heardAtSequence = l.view.Sequence()
 	if g := l.view.Group(h.Group); g != nil && g.Candidates[h.Candidate] != nil && g.Candidates[h.Candidate].Called > before {
-		l.view.Requeue(h.Group, h.Candidate)
+		l.view.RequeueTransfers(g, h.Candidate)
 	}
 }
 

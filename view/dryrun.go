@@ -55,9 +55,18 @@ type Eligibility struct {
 
 // DryRun returns the effect that an event would have as the next record, at the
 // given time. The view does not change, because DryRun works on a copy of the
-// event's group. The copy takes 8 ms for 1,000 components.
+// event's group. In a large group, a transfer or an exclusion copies only its own
+// components, so its result lacks decisions about others.
 func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, error) {
-	sandbox, err := v.copyGroup(e.Group)
+	var only map[string]*Component
+	if g := v.groups[e.Group]; g != nil && len(g.Components) >= largeGroup {
+		only = g.concernedBy(e)
+	}
+	return v.dryRun(e, only, now, live)
+}
+
+func (v *View) dryRun(e *journal.Event, only map[string]*Component, now time.Time, live Liveness) (*DryRun, error) {
+	sandbox, err := v.copyGroup(e.Group, only)
 	if err != nil {
 		return nil, fmt.Errorf("dry run of a %s: %w", e.Data.Kind(), err)
 	}
@@ -79,9 +88,9 @@ func (v *View) DryRun(e *journal.Event, now time.Time, live Liveness) (*DryRun, 
 }
 
 // copyGroup returns a view with a copy of a single group. Its queue of pending
-// work is empty.
-func (v *View) copyGroup(group string) (*View, error) {
-	sandbox := &View{
+// work is empty. Unless only is nil, the copy has just those components.
+func (v *View) copyGroup(group string, only map[string]*Component) (sandbox *View, err error) {
+	sandbox = &View{
 		sequence:       v.sequence,
 		time:           v.time,
 		projectorEpoch: v.projectorEpoch,
@@ -96,7 +105,11 @@ func (v *View) copyGroup(group string) (*View, error) {
 		return sandbox, nil
 	}
 
-	g, err := g.clone()
+	if only != nil {
+		sandbox.groups[group], err = g.excerpt(only)
+		return sandbox, err
+	}
+	g, err = g.clone()
 	if err != nil {
 		return nil, err
 	}

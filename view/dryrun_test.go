@@ -2,6 +2,7 @@ package view_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,12 @@ func TestDryRunChangesNothing(t *testing.T) {
 			before, hash, touched, timers := stateOf(t, g.view), g.view.Hash(), g.view.Queued(), g.view.Timers()
 			r, err := g.view.DryRun(&e, g.now, g.live)
 			require.NoError(t, err)
+			short, err := g.view.DryRunAsIfLarge(&e, g.now, g.live)
+			require.NoError(t, err)
+			require.Equal(t, []any{r.Verdict, r.Reason}, []any{short.Verdict, short.Reason})
+			if !slices.ContainsFunc(r.Decided, func(p view.Proposal) bool { return p.Component != e.Component }) {
+				require.Equal(t, r.Prospects, short.Prospects)
+			}
 			require.Equal(t, hash, g.view.Hash())
 			require.Equal(t, before, stateOf(t, g.view))
 			require.Equal(t, touched, g.view.Queued())
@@ -36,6 +43,24 @@ func TestDryRunChangesNothing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestDryRunOfATransferDoesNotGrowWithItsGroup(t *testing.T) {
+	allocations := func(components int) float64 {
+		v, l := view.New(), newRecordBuilder([]journal.Target{})
+		l.join(components)
+		l.grant(0, 0)
+		for i := range l.records {
+			v.Apply(&l.records[i])
+		}
+		e := journal.Event{ID: "1", Source: "operator/alice", Group: "g", Component: l.component(0), Data: &journal.Transfer{Order: newOrder()}}
+		return testing.AllocsPerRun(3, func() {
+			r, err := v.DryRun(&e, v.Time(), view.Liveness{})
+			require.NoError(t, err)
+			require.Equal(t, l.candidate(1), r.Prospects[0].Next)
+		})
+	}
+	require.Less(t, allocations(1000), 2*allocations(40))
 }
 
 // A candidate that does not lead is fit exactly if it has no obstacles.

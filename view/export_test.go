@@ -5,7 +5,17 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/leadership-journal/journald/journal"
 )
+
+// DryRunAsIfLarge is DryRun as it works in a large group.
+func (v *View) DryRunAsIfLarge(e *journal.Event, now time.Time, live Liveness) (*DryRun, error) {
+	if g := v.groups[e.Group]; g != nil {
+		return v.dryRun(e, g.concernedBy(e), now, live)
+	}
+	return v.DryRun(e, now, live)
+}
 
 // CheckDerived returns an error if a derived field does not match the state.
 func (v *View) CheckDerived() error {

@@ -164,6 +164,15 @@ func (d *decider) isAlive(k *Candidate) bool {
 	return !lapsed && (!ended || reportedSinceEnd)
 }
 
+// RequeueTransfers is like [View.Requeue], but only for the components with a waiting transfer.
+func (v *View) RequeueTransfers(g *Group, candidate string) {
+	for _, c := range g.componentsOf(candidate) {
+		if c.Handover != nil && c.Handover.Transfer != nil {
+			v.queue.add(g, c)
+		}
+	}
+}
+
 // Requeue makes the next Decide examine a candidate's group, and the components
 // that the candidate leads or may lead. Call it when the candidate's entry in
 // [Liveness] changes.

@@ -139,7 +139,7 @@ func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []
 }
 
 // drainGroup goes on after a transfer that fails. It returns only errors that end the drain.
-func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidate string) error {
+func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidate string) (err error) {
 	if len(g.Candidates) == 0 {
 		g.Candidates = []api.CandidateRow{{Name: cmp.Or(d.host, candidate)}}
 	}
@@ -149,6 +149,11 @@ func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidat
 	}
 	if !areExcluded && !d.dryRun {
 		return context.Cause(ctx) // it could be elected again at once
+	}
+	if len(g.Components) >= manyMoves {
+		if g.Components, err = d.moveInWaves(ctx, g); err != nil {
+			return err
+		}
 	}
 	for i := range g.Components {
 		if err := d.move(ctx, &g.Components[i]); err != nil {
@@ -198,8 +203,21 @@ func (d *drainCommand) move(ctx context.Context, was *api.ComponentRow) error {
 // order gives one order, with the arguments of its own command, and reports whether it is done.
 func (d *drainCommand) order(ctx context.Context, kind string, args ...string) bool {
 	step := drainStep{Kind: kind, About: args[0], Candidate: strings.Join(args[1:], "")}
-	err := d.send(ctx, &step, args)
-	switch {
+	err := d.send(ctx, new(d.commandFor(kind)), &step, args)
+	return d.record(ctx, step, err)
+}
+
+func (d *drainCommand) commandFor(kind string) operatorCommand {
+	o := d.operatorCommand
+	if o.kind = kind; kind == "transfer" {
+		o.wait, o.isDrainStep, o.duration, o.until = true, true, 0, whenFlag{}
+	}
+	return o
+}
+
+// record keeps the outcome of a step, and reports whether it is done.
+func (d *drainCommand) record(ctx context.Context, step drainStep, err error) bool {
+	switch kind := step.Kind; {
 	case err != nil:
 		step.Reason, _, _ = strings.Cut(err.Error(), "\n") // the rest is about --id
 		err = &exitError{code: exitCode(ctx, err), err: fmt.Errorf("%s %s: %s", kind, step.About, step.Reason)}
@@ -214,14 +232,10 @@ func (d *drainCommand) order(ctx context.Context, kind string, args ...string) b
 }
 
 // send fills in the outcome of a step. An order that waits for its approval is not given again.
-func (d *drainCommand) send(ctx context.Context, step *drainStep, args []string) error {
+func (d *drainCommand) send(ctx context.Context, o *operatorCommand, step *drainStep, args []string) error {
 	if step.Sequence = d.findPending(step.Kind, args); step.Sequence != 0 {
 		step.Verdict = view.PendingApproval
 		return nil
-	}
-	o := d.operatorCommand
-	if o.kind = step.Kind; o.kind == "transfer" {
-		o.wait, o.isDrainStep, o.duration, o.until = true, true, 0, whenFlag{}
 	}
 	path, err := o.parseArgs(args)
 	if err != nil {

@@ -24,6 +24,9 @@ import (
 // response can overtake the watch, so the remaining steps are fetched at the
 // end.
 func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string, body []byte) (*api.Order, error) {
+	if o.isQuiet {
+		return o.sendUntilDone(ctx, path, body)
+	}
 	group, component, err := parseComponent(name)
 	if err != nil {
 		return nil, err
@@ -57,11 +60,7 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 	})
 
 	o.stopTime = timeToStop(&before)
-	result, err := o.send(ctx, path, body, "done")
-	// One request waits for maxWait at most, and its repetition continues the wait.
-	for left := o.timeout + o.stopTime - maxWait; left > 0 && exitCode(ctx, err) == exitTimeout; left -= maxWait {
-		result, err = o.send(ctx, path, body, "done")
-	}
+	result, err := o.sendUntilDone(ctx, path, body)
 	stopWatch()
 	watcher.Wait()
 	if err != nil && ctx.Err() != nil {
@@ -69,6 +68,15 @@ func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string
 	}
 
 	p.printMissed(ctx)
+	return result, err
+}
+
+func (o *operatorCommand) sendUntilDone(ctx context.Context, path string, body []byte) (*api.Order, error) {
+	result, err := o.send(ctx, path, body, "done")
+	// One request waits for maxWait at most, and its repetition continues the wait.
+	for left := o.timeout + o.stopTime - maxWait; left > 0 && exitCode(ctx, err) == exitTimeout; left -= maxWait {
+		result, err = o.send(ctx, path, body, "done")
+	}
 	return result, err
 }
 

@@ -54,6 +54,7 @@ type operatorCommand struct {
 
 	stopTime time.Duration // that the leader has announced, by which --wait outlasts --timeout
 
+	isQuiet     bool // the records of a transfer are not printed
 	isDrainStep bool // the user's command lacks the flags of this one
 }
 

@@ -67,7 +67,9 @@ type remote struct {
 // httpClient returns the client for all requests.
 func (r *remote) httpClient() (*http.Client, error) {
 	r.clientOnce.Do(func() {
-		r.client = http.DefaultClient
+		transport := http.DefaultTransport.(*http.Transport).Clone()
+		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = maxWave, maxWave
+		r.client = &http.Client{Transport: transport}
 		files := tlsfile.Files{CA: r.caFile, Certificate: r.certFile, Key: r.keyFile}
 		if files == (tlsfile.Files{}) {
 			return
@@ -82,7 +84,7 @@ func (r *remote) httpClient() (*http.Client, error) {
 			r.certificate = config.Certificates[0].Leaf
 		}
 
-		r.client = &http.Client{Transport: tlsfile.NewTransport(http.DefaultTransport.(*http.Transport), config)}
+		r.client = &http.Client{Transport: tlsfile.NewTransport(transport, config)}
 	})
 	return r.client, r.clientErr
 }

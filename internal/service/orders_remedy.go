@@ -66,11 +66,12 @@ func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) 
 	if kind := e.Data.Kind(); (kind != "transfer" && kind != "schedule" && kind != "pause") || len(g.Components) == 0 {
 		return false
 	}
-	if e.Component != "" && g.Components[e.Component] == nil {
-		return false
+	concerned := g.Components
+	if e.Component != "" {
+		concerned = map[string]*view.Component{e.Component: g.Components[e.Component]}
 	}
-	for name, c := range g.Components {
-		if (e.Component == "" || name == e.Component) && !TakesNoOrders(g, c) {
+	for _, c := range concerned {
+		if c == nil || !TakesNoOrders(g, c) {
 			return false
 		}
 	}

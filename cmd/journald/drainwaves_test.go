@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+)
+
+// One of the components has no standby. It stays, and keeps no other from moving.
+func TestDrainInWaves(t *testing.T) {
+	s := serve(t, "--data", t.TempDir())
+	var components []string
+	for i := range manyMoves + 1 {
+		components = append(components, fmt.Sprint("c", i))
+	}
+	leads := make(chan string, 4*manyMoves)
+	run := func(name string, components []string) {
+		logger, ended := slog.New(slog.DiscardHandler), make(chan error, 1)
+		c, err := client.Open(t.Context(), client.Options{Server: s.url, Group: "g", Logger: logger})
+		require.NoError(t, err)
+		config := candidate.Config{Client: c, Name: name, Address: name, Components: components, AskManaged: true, Logger: logger}
+		go func() {
+			ended <- candidate.Run(t.Context(), config, candidate.Callbacks{OnGranted: func(ctx context.Context, _ *candidate.Term) error {
+				leads <- name
+				<-ctx.Done()
+				return nil
+			}})
+		}()
+		t.Cleanup(func() { require.NoError(t, <-ended); require.NoError(t, c.Close()) })
+	}
+	run("old", components)
+	for range components {
+		wait.Receive(t, "a term begins", leads)
+	}
+	run("new", components[:manyMoves])
+	wait.Until(t, "the standby has joined", func() bool { return strings.Contains(s.must("get", "candidates"), "new") })
+
+	require.Equal(t, manyMoves, strings.Count(s.run("drain", "old", "--reason", "test", "--dry-run").out, " new "))
+	r := s.run("drain", "old", "--reason", "test")
+	require.Equal(t, 1, r.code, r.err)
+	require.Equal(t, manyMoves, strings.Count(r.err, "has moved to new"), r.err)
+	require.Regexp(t, "g/c32 +failed .*no candidate is fit", r.out)
+}
