@@ -158,8 +158,8 @@ func (l *lease) nextRenewal() renewal {
 }
 
 // renewalSteps is the number of moments in an interval at which candidates renew, by default
-// one in 100 ms. journald needs far less processor time for renewals that arrive together.
-const renewalSteps = 50
+// one in 500 ms. journald needs far less processor time for renewals that arrive together.
+const renewalSteps = 10
 
 // minRenewTimeout is the minimum timeout of a renewal.
 const minRenewTimeout = 500 * time.Millisecond
@@ -201,7 +201,8 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 		l.endTermsOnKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
-		return sleep.Aligned(l.timeToNextRenewal(), l.renewInterval/renewalSteps), nil
+		wait := l.timeToNextRenewal()
+		return sleep.Aligned(wait, min(l.renewInterval/renewalSteps, wait/4)), nil
 	case isConflict:
 		return l.resolveConflict(conflict.Found, result)
 	}

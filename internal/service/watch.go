@@ -28,7 +28,7 @@ type Sink interface {
 const keepAliveInterval = 5 * time.Second
 
 // nextKeepAlive returns the wait for the next one, which many watches share.
-func nextKeepAlive() time.Duration { return sleep.Aligned(keepAliveInterval, time.Second/4) }
+func nextKeepAlive() time.Duration { return sleep.Aligned(keepAliveInterval, time.Second) }
 
 // ErrDisconnected means that the receiver has disconnected, or accepts nothing.
 var ErrDisconnected = errors.New("the client has disconnected")
