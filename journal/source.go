@@ -31,6 +31,13 @@ func SplitSource(source string) (role Role, name string) {
 
 // Role returns the role of the event's sender.
 func (e *Event) Role() Role {
+	const candidate, projector = string(RoleCandidate) + "/", string(RoleProjector) + "/"
+	switch e.Source[:min(len(e.Source), len(candidate))] { // the fold asks several times for each record
+	case candidate:
+		return RoleCandidate
+	case projector:
+		return RoleProjector
+	}
 	role, _ := SplitSource(e.Source)
 	return role
 }

@@ -122,6 +122,11 @@ func (v *View) SequencesAround(at time.Time) (floor, ceiling uint64) {
 
 // advanceClock sets the time for a record. It returns the step that this makes or undoes, or nil.
 func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
+	if len(v.clock.Steps) == 0 && r.Time.After(v.time) && r.Time.Unix()-v.time.Unix() < int64(maxClockSkew/time.Second) {
+		v.time = r.Time.UTC() // nearly all records are neither a step nor a leap
+		v.queue.now = maxTime(v.queue.now, v.time)
+		return nil
+	}
 	from, to := v.time, v.TimeOf(r)
 	v.time, v.queue.now = to, maxTime(v.queue.now, to)
 	if !feature.ClockSteps.In(v.rulesVersion) {

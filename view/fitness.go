@@ -345,6 +345,9 @@ func (g *Group) mayLead(c *Component, k *Candidate) bool {
 // HolderLeft returns the sequence of the record with which the leader of an
 // open term has left the group, or 0.
 func (g *Group) HolderLeft(t *Term) uint64 {
+	if g.haveAllJoined() {
+		return 0
+	}
 	if holder := g.Candidates[t.Candidate]; holder != nil {
 		return holder.Left
 	}

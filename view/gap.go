@@ -62,11 +62,11 @@ type TermNotes struct {
 	Clock *senderClock `json:"clock,omitzero"`
 }
 
-func (t *Term) notes() TermNotes {
+func (t *Term) notes() *TermNotes {
 	if t.Notes == nil {
-		return TermNotes{}
+		return &noNotes
 	}
-	return *t.Notes
+	return t.Notes
 }
 
 func (t *Term) mutableNotes() *TermNotes {

@@ -101,7 +101,7 @@ func (v *View) Correct(h *Hindsight) (undo func()) {
 }
 
 func (g *Group) correct(c *Component, past pastComponent) (undo func()) {
-	was, handover := *c, c.handoverState()
+	was, handover := *c, *c.handoverState()
 	c.Handover = &handover
 	if past.interruptions != nil {
 		handover.Interruptions = past.interruptions

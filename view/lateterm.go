@@ -73,23 +73,20 @@ func (c *Component) AllTerms(yield func(*Session) bool) {
 	}
 }
 
-// newestSessionID returns that of the session that has ended or was refused last. c may be nil.
-func (c *Component) newestSessionID() string {
-	if c == nil || len(c.Sessions) == 0 {
-		return ""
-	}
-	return c.Sessions[len(c.Sessions)-1].ID
+// refuseSession remembers the session of the record, which has had no term.
+func (f *recordApplier) refuseSession(id, candidate string) {
+	f.component.addEndedSession(Session{ID: id, Candidate: candidate})
+	f.refusedSession = true
 }
 
-// noteLateReport handles a record that has come too late to count for the present. newestSession
-// is from before the record.
-func (f *recordApplier) noteLateReport(newestSession string) *LateTerm {
+// noteLateReport handles a record that has come too late to count for the present.
+func (f *recordApplier) noteLateReport() *LateTerm {
 	c, id := f.component, journal.SessionOf(f.record.Event.Data)
 	if c == nil || id == "" || !f.group.has(feature.Accounts) || c.hadTerm(id) || (c.Term != nil && c.Term.Session == id) {
 		return nil
 	}
 	hasID := func(s LateSession) bool { return s.ID == id }
-	h := c.handoverState()
+	h := *c.handoverState()
 	if i := slices.IndexFunc(h.Late, hasID); i >= 0 {
 		return f.completeLateTerm(&h.Late[i])
 	}
@@ -97,7 +94,7 @@ func (f *recordApplier) noteLateReport(newestSession string) *LateTerm {
 	s := LateSession{Session: Session{ID: id}}
 	if i := slices.IndexFunc(h.LateReports, hasID); i >= 0 {
 		s = h.LateReports[i]
-	} else if isFirst := id != newestSession && id == c.newestSessionID(); !isFirst || !f.mayBeOfLateTerm() {
+	} else if !f.refusedSession || !f.mayBeOfLateTerm() {
 		return nil // a record that is delivered again must change nothing
 	}
 	if !f.addReport(&s) {

@@ -153,7 +153,7 @@ func (f *recordApplier) continuesHolding(d *journal.Grant, observed bool) bool {
 // keeps one term, with the grant's epoch.
 func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c, old := f.component, *f.component.Term
-	before, leaderlessSince := c.handoverState(), c.LeaderlessSince
+	before, leaderlessSince := *c.handoverState(), c.LeaderlessSince
 	c.markOver(old.Session)
 	f.supersedeTerm(d.Candidate, originGuardedTarget)
 	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}

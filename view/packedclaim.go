@@ -52,6 +52,28 @@ func (v *View) packClaim(c *Component) {
 	}
 }
 
+// applyOrderlyGrant opens the term of a grant that plainly comes after a revoked
+// one, and reports whether it has. It is applyClaim for the usual case, without the unpacking.
+func (f *recordApplier) applyOrderlyGrant(d *journal.Grant) bool {
+	c := f.component
+	if c.Term != nil || c.Evidence != nil || !c.Claim.IsOver || d.Follows != "" || c.endedSession(d.Session) != nil {
+		return false
+	}
+	n := f.newClaim(d)
+	isNewer := min(n.Stated, n.Heard) >= c.Claim.Stated
+	if d.Lock != nil {
+		isNewer = c.Claim.HasLock && len(c.Locks) > 0 && c.Locks[0].Kind == d.Lock.Kind && c.Locks[0].Revision < d.Lock.Revision
+	}
+	if !isNewer || c.LastEndedTerm() == nil {
+		return false
+	}
+	c.recordLockRevision(d.Lock)
+	c.Claim = packedClaim{}
+	f.beginTerm(d, false, originGrant)
+	c.Claim = packedClaim{Stated: n.Stated, Heard: n.Heard, Event: n.Events[0], HasLock: d.Lock != nil}
+	return true
+}
+
 // assumeClaim gives a claim to a reported term from before rule TermOrder, so that it
 // is compared and corrected like a later one.
 func (g *Group) assumeClaim(c *Component) {

@@ -97,6 +97,8 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 		return r
 	case role == journal.RoleProjector, role == journal.RoleOperator && isFromOperator(e):
 		return r
+	case e.Time.Unix() == f.view.time.Unix() && !f.mayHaveWrongClock():
+		return r // a prompt report changes nothing then
 	}
 
 	var previous *senderClock
@@ -109,6 +111,11 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	}
 	f.occurredAt = f.view.time.Add(-r.clock.delay())
 	return r
+}
+
+func (f *recordApplier) mayHaveWrongClock() bool {
+	c := f.component
+	return f.group.index.hadWrongClock || (c != nil && c.Term != nil && c.Term.notes().Clock != nil)
 }
 
 // earliestReport returns the time before which the current report can't have been made.
@@ -158,6 +165,8 @@ func (f *recordApplier) reportingCandidate() (name string, clock *senderClock) {
 		if t := f.component.Term; t != nil {
 			name, clock = t.Candidate, t.notes().Clock
 		}
+	default:
+		return "", nil
 	}
 	if k := f.group.Candidates[name]; k != nil {
 		clock = k.Clock
@@ -173,6 +182,7 @@ func (f *recordApplier) keepSenderClock(r reportedClock) {
 	}
 	if k := f.group.Candidates[r.candidate]; k != nil {
 		k.Clock = r.clock
+		f.group.index.hadWrongClock = f.group.index.hadWrongClock || r.clock != nil
 	} else if c := f.component; c != nil && c.Term != nil && c.Term.notes().Clock != r.clock {
 		c.Term.mutableNotes().Clock = r.clock
 	}

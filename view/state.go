@@ -523,14 +523,20 @@ func (c *Component) Leader() *journal.LeaderInfo {
 	return c.Intent.Leader
 }
 
-// handoverState returns a copy of the component's state of leader changes, or
-// the zero value if it has none.
-func (c *Component) handoverState() Handover {
+// handoverState returns the component's state of leader changes, or the zero
+// value if it has none. It is only for reading.
+func (c *Component) handoverState() *Handover {
 	if c.Handover == nil {
-		return Handover{}
+		return &noHandover
 	}
-	return *c.Handover
+	return c.Handover
 }
+
+//nolint:gochecknoglobals // never written; copies of these large values would slow down each record
+var (
+	noHandover Handover
+	noNotes    TermNotes
+)
 
 // mutableHandover returns the component's state of leader changes for writing,
 // and allocates it on first use.

@@ -17,6 +17,7 @@ import (
 type termIndex struct {
 	joinedCandidateCount int                       // number of candidates that have joined
 	componentsByHolder   map[string]*ledComponents // by candidate
+	hadWrongClock        bool                      // a candidate may have a Clock
 
 	// componentsByStoppingLeader has the components that each former leader may
 	// still be working for, as in [Handover.Stopping].
@@ -51,6 +52,9 @@ func (g *Group) addCandidate(k *Candidate) {
 		}
 	}
 }
+
+// haveAllJoined is usually true, and saves most records the search for their holder.
+func (g *Group) haveAllJoined() bool { return g.index.joinedCandidateCount == len(g.Candidates) }
 
 // removeCandidate removes a candidate from its components.
 func (g *Group) removeCandidate(k *Candidate) {
@@ -203,6 +207,9 @@ func (g *Group) componentsSharingCandidates(c *Component) (sharing []*Component)
 	if c.Term == nil || !g.has(feature.SharedCandidates) || g.Policy.Election == policy.Managed {
 		return nil
 	}
+	if len(c.candidates) == 0 && g.haveAllJoined() {
+		return nil
+	}
 	holder := g.Candidates[c.Term.Candidate]
 	if holder == nil || len(holder.Components) == 0 || holder.Components[0] != c.Name {
 		return nil
@@ -238,6 +245,7 @@ func (g *Group) rebuildIndex() {
 
 	for _, k := range g.Candidates {
 		k.updateLastHealthRunFailed()
+		g.index.hadWrongClock = g.index.hadWrongClock || k.Clock != nil
 		if k.Joined != 0 {
 			g.addCandidate(k)
 		}

@@ -37,6 +37,9 @@ const sessionIsOver = "the session has ended, or was refused"
 
 // applyReportedGrant handles the grant of a service.
 func (f *recordApplier) applyReportedGrant(d *journal.Grant) Result {
+	if f.applyOrderlyGrant(d) {
+		return f.appliedResult()
+	}
 	wasPacked := f.component.Claim.Heard != 0
 	f.view.unpackClaim(f.component)
 	result := f.applyClaim(d)
@@ -258,7 +261,7 @@ func (f *recordApplier) rejectSession(d *journal.Grant, why string) Result {
 		if !c.hasSeenHigherRevision(d.Lock) {
 			f.departFromReleasedRules()
 		}
-		c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
+		f.refuseSession(d.Session, d.Candidate)
 	}
 	return f.result(Stale, why)
 }

@@ -301,13 +301,13 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 
 	// Take session and candidate from the term, not from the event. They are
 	// equal, and this keeps only one copy of each string in memory.
-	info := &journal.LeaderInfo{
+	info := journal.LeaderInfo{
 		Session:    t.Session,
 		Candidate:  t.Candidate,
 		Address:    d.Address,
 		Properties: d.Properties,
 	}
-	if t.Confirmed && c.Leader().Equal(info) {
+	if t.Confirmed && c.Leader().Equal(&info) {
 		return f.duplicateResult()
 	}
 	if old := c.Leader(); old != nil && old.Session == d.Session && old.Address != d.Address {
@@ -326,7 +326,7 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 	if c.Handover != nil {
 		c.Handover.InVain = nil // candidates that failed to confirm get another chance
 	}
-	f.setIntent(info)
+	f.setIntent(new(info))
 	return f.appliedResult()
 }
 
@@ -490,7 +490,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
 		// The revoke may have overtaken its grant. Remember the session, so
 		// that the grant is refused when it arrives.
 		if c.endedSession(d.Session) == nil {
-			c.addEndedSession(Session{ID: d.Session, Candidate: d.Candidate})
+			f.refuseSession(d.Session, d.Candidate)
 		}
 		c.removeTermOverlap(d.Session)
 		c.endConflict(d.Session)

@@ -127,24 +127,28 @@ func (v *View) Groups() map[string]*Group { return v.groups }
 // Apply applies the next record. The caller must pass all records, in the order
 // of their sequences. A record without an effect still changes Sequence and
 // Time.
-func (v *View) Apply(r *journal.Record) Result {
+func (v *View) Apply(r *journal.Record) (result Result) {
 	v.sequence = r.Sequence
 	step := v.advanceClock(r)
-	result := v.applyEvent(r)
+	if r.Err == nil {
+		v.applyEvent(r, &result)
+	} else {
+		v.recordUnreadable(r)
+		result.Verdict, result.Reason = Invalid, r.Err.Error()
+	}
 	result.ClockStep = step
 	return result
 }
 
-func (v *View) applyEvent(r *journal.Record) Result {
-	if r.Err != nil {
-		v.recordUnreadable(r)
-		return Result{Verdict: Invalid, Reason: r.Err.Error()}
-	}
-
+// applyEvent fills in the result, which is too large to copy at each level.
+func (v *View) applyEvent(r *journal.Record, result *Result) {
+	result.Verdict = Applied
 	switch d := r.Event.Data.(type) {
 	case *journal.Grant:
 		if d.Revokes != nil {
-			return v.applyHandOver(r)
+			*result = v.applyHandOver(r)
+		} else {
+			v.applyToGroup(r, result)
 		}
 	case *journal.Takeover:
 		v.projectorEpoch = r.Sequence
@@ -157,25 +161,27 @@ func (v *View) applyEvent(r *journal.Record) Result {
 			v.extendTransferDeadlines(v.lastProjectorRecord)
 			v.lastProjectorRecord = r.Sequence
 		}
-		return Result{Verdict: Applied}
 	case *journal.Checkpoint:
 		v.noteProjectorRecord(r)
-		return Result{Verdict: Applied}
 	case *journal.Refusal, *journal.Cut, *journal.Restore: // they must not create the group that they name
-		return Result{Verdict: Applied}
+	default:
+		v.applyToGroup(r, result)
 	}
+}
 
+func (v *View) applyToGroup(r *journal.Record, result *Result) {
 	f := v.newRecordApplier(r)
-	result := f.result(Duplicate, "the same event of the same source came before")
-	if f.group.has(feature.TermOrder) && f.isRelayed() {
-		result.Reason = "it repeats a decision for clients of 0.2.0 and older"
-	} else if !v.isRepeatedEvent(f) {
+	switch {
+	case f.group.has(feature.TermOrder) && f.isRelayed():
+		*result = f.result(Duplicate, "it repeats a decision for clients of 0.2.0 and older")
+	case v.isRepeatedEvent(f):
+		*result = f.result(Duplicate, "the same event of the same source came before")
+	default:
 		clock := f.dateRecord()
-		newestSession := f.component.newestSessionID()
-		if result = v.dispatch(f); result.Verdict == Applied {
+		if *result = v.dispatch(f); result.Verdict == Applied {
 			f.keepSenderClock(clock)
 		} else if result.Verdict == Stale || result.Verdict == UnknownSession {
-			result.LateTerm = f.noteLateReport(newestSession)
+			result.LateTerm = f.noteLateReport()
 		}
 	}
 	if f.group.Released != nil {
@@ -199,7 +205,6 @@ func (v *View) applyEvent(r *journal.Record) Result {
 	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly
 	result.OccurredAt = f.occurredAt
-	return result
 }
 
 // noteProjectorRecord stores the sequence of a record if an acting instance has
@@ -225,6 +230,7 @@ type recordApplier struct {
 	createdComponent   bool // the record is the first one about the component
 	raisesGroupVersion bool // the record changed the input of the group's decisions
 	isRoutine          bool // but it is a health report like the one before
+	refusedSession     bool // the record is the first one about its session, which gets no term
 	hasAnomaly         bool // the record has shown an anomaly
 
 	// The following fields select the parts of the group for which the decision
@@ -260,7 +266,9 @@ func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
 	g, c := v.Lookup(r)
 	f := &v.applier
 	clear(f.affectedComponents)
-	*f = recordApplier{view: v, record: r, group: g, component: c, occurredAt: v.time, affectedComponents: f.affectedComponents[:0]}
+	affected := f.affectedComponents[:0]
+	*f = recordApplier{}
+	f.view, f.record, f.group, f.component, f.occurredAt, f.affectedComponents = v, r, g, c, v.time, affected
 
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)
@@ -512,8 +520,8 @@ func (f *recordApplier) isDeduplicatedByID() bool {
 }
 
 func isFromOperator(e *journal.Event) bool {
-	role, name := journal.SplitSource(e.Source)
-	return role == journal.RoleOperator && name != ""
+	const prefix = string(journal.RoleOperator) + "/"
+	return len(e.Source) > len(prefix) && e.Source[:len(prefix)] == prefix
 }
 
 func newGroup(name string) *Group {
