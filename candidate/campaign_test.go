@@ -148,6 +148,12 @@ func TestCampaignStories(t *testing.T) {
 			require.ErrorContains(t, err, "has resigned")
 			s.readGroup(func(g *view.Group) { require.Zero(t, g.Candidates["b"].Joined) })
 		},
+		"a caller that forgets its epoch is warned and slowed down": func(t *testing.T, _ *simulation, a, _ *steppedCaller) {
+			began := time.Now()
+			a.Epoch = 0
+			require.Contains(t, a.ask().Warning, "send the epoch")
+			require.Equal(t, time.Second, time.Since(began))
+		},
 		"a cursor outlives its journal": func(t *testing.T, _ *simulation, a, _ *steppedCaller) {
 			a.election, a.Epoch = newSimulation(t, managedPolicy()).steppedCaller("a", "1").election, 0
 			askFor(2, a)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -57,6 +58,7 @@ type call struct {
 
 	joinedAt     time.Time // zero unless this call has joined
 	isNewest     bool      // no other request has used its cursor
+	hasGivenUp   bool      // it has released a term without need
 	isChallenged bool      // it may be an old one, so the client must ask again
 	endedUpTo    uint64    // the lease does not cover terms up to this epoch
 	deferredTo   [3]uint64 // see namesakeMark
@@ -78,6 +80,10 @@ func (e Election) Campaign(ctx context.Context, request *api.Campaign) (*api.Cam
 		return nil, err
 	}
 	c.reportHealth(ctx)
+	if c.hasGivenUp { // a client that forgets its epoch would otherwise fill the journal with terms
+		sleep.For(ctx, time.Until(c.next.at.Add(min(decisionWait, c.interval()))))
+		c.ended = c.look()
+	}
 
 	for {
 		if err := c.confirm(ctx); err != nil {

@@ -92,6 +92,8 @@ func (c *call) releaseIfStopped(ctx context.Context) error {
 		reason = "yielded"
 	case !c.last.leads || c.cursorAge() > c.last.lease/2:
 		reason = "lost"
+	default:
+		c.hasGivenUp, c.warning = true, "the request has no epoch, so it has given up a valid term; send the epoch while the work runs"
 	}
 	return c.submit(ctx, c.event(&journal.Release{Session: c.term.Session, Reason: reason}))
 }

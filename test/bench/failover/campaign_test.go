@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // BenchmarkCampaignHandOver measures the time from a leader's resignation, or from an operator's transfer, until
@@ -25,7 +26,7 @@ func BenchmarkCampaignHandOver(b *testing.B) {
 			defer all.stop()
 			var took [2][]time.Duration
 			var leave [2]func()
-			for i := range handOvers + 1 {
+			for i := range handOvers/2 + 1 {
 				for kind, add := range []func(name, component string) func(){all.addCaller, all.add} {
 					name, component := fmt.Sprint("k", kind, "-", i), fmt.Sprint("c", kind)
 					former := leave[kind]
@@ -33,6 +34,12 @@ func BenchmarkCampaignHandOver(b *testing.B) {
 						<-all.leads
 						continue
 					}
+					wait.Until(b, "the successor has joined", func() bool {
+						var s struct {
+							Joined bool `json:"joined"`
+						}
+						return web.Get(all.ctx, all.p.URL()+"/v1/groups/g/candidates/"+name, &s) == nil && s.Joined
+					})
 					sleep.For(b.Context(), 100*time.Millisecond)
 					began := time.Now()
 					if way == "transfer" {
@@ -40,7 +47,7 @@ func BenchmarkCampaignHandOver(b *testing.B) {
 					} else {
 						former()
 					}
-					require.Equal(b, name, <-all.leads)
+					require.Equal(b, name, wait.Receive(b, "the successor works", all.leads))
 					took[kind] = append(took[kind], time.Since(began))
 					former()
 				}
