@@ -108,7 +108,10 @@ func TestCampaignStories(t *testing.T) {
 		"a transfer waits for a new request of the successor": func(t *testing.T, s *simulation, a, b *steppedCaller) {
 			s.transfer("b")
 			require.True(t, a.ask().Leads)
+			s.update(func() { s.paused = true })
 			b.ask()
+			require.True(t, s.core.NeedsPoll(), "the yield would wait for the projector's next tick")
+			s.update(func() { s.paused = false })
 			require.Contains(t, a.ask().Reason, "maintenance")
 			a.ask()
 			require.True(t, b.ask().Leads)

@@ -11,6 +11,7 @@ func (l *leaseTracker) noteHeard(lease *candidateLease) {
 	lease.heardAtSequence = l.view.Sequence()
 	if g := l.view.Group(h.Group); g != nil && g.Candidates[h.Candidate] != nil && g.Candidates[h.Candidate].Called > before {
 		l.view.RequeueTransfers(g, h.Candidate)
+		l.checkSoon(lease) // a heartbeat brings no poll otherwise
 	}
 }
 
