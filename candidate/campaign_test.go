@@ -157,6 +157,19 @@ func TestCampaignStories(t *testing.T) {
 			require.Contains(t, a.ask().Warning, "send the epoch")
 			require.Equal(t, time.Second, time.Since(began))
 		},
+		"downtime begins at the caller's deadline": func(t *testing.T, s *simulation, a, _ *steppedCaller) {
+			deadline := time.Now().Add(10 * time.Second)
+			advance(14 * time.Second)
+			a.Epoch = 0
+			a.ask()
+			s.readGroup(func(g *view.Group) { require.WithinDuration(t, deadline, g.Components["web"].LeaderlessSince, 0) })
+		},
+		"an unhealthy leader hears why it stays": func(t *testing.T, _ *simulation, a, b *steppedCaller) {
+			b.resign()
+			a.Unhealthy = "disk full"
+			askFor(3, a)
+			require.Contains(t, a.ask().Warning, "no standby")
+		},
 		"a cursor outlives its journal": func(t *testing.T, _ *simulation, a, _ *steppedCaller) {
 			a.election, a.Epoch = newSimulation(t, managedPolicy()).steppedCaller("a", "1").election, 0
 			askFor(2, a)

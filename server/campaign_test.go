@@ -126,6 +126,7 @@ func TestCampaignRefusesBadInput(t *testing.T) {
 		{b + `"waitMs":60001}`, "waitMs: is not between"},
 		{b + `"epoch":"4"}`, "epoch: is a JSON string"},
 		{b + `"priority":9007199254740992}`, ".*priority: "},
+		{b + `"epoch":1.7e+15}`, "epoch: .*digits only"},
 		{b + `"epoch":4}`, "cursor: is missing"},
 		{b + `"cursor":"!"}`, "cursor: is not from"},
 		{b + `"cursor":"` + a.Cursor + `"}`, "cursor: is not from"},

@@ -203,6 +203,9 @@ func (c *call) answer() *api.CampaignResult {
 	if a.Leads {
 		a.Epoch, a.ValidForMs = c.term.Epoch, validity(c.next.lease).Milliseconds()
 	}
+	if a.Leads && c.term.Held != 0 {
+		a.Warning = "it leads although it is unhealthy: no standby is known to be healthy, or the limit of yields is reached"
+	}
 	if isUrgent := !a.Leads && c.hasNews(); c.WaitMs == 0 && !isUrgent {
 		a.AskAgainInMs = max(c.interval()-time.Since(c.next.at), 0).Milliseconds()
 	}

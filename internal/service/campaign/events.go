@@ -95,7 +95,11 @@ func (c *call) releaseIfStopped(ctx context.Context) error {
 	default:
 		c.hasGivenUp, c.warning = true, "the request has no epoch, so it has given up a valid term; send the epoch while the work runs"
 	}
-	return c.submit(ctx, c.event(&journal.Release{Session: c.term.Session, Reason: reason}))
+	release := c.event(&journal.Release{Session: c.term.Session, Reason: reason})
+	if deadline := c.last.at.Add(validity(c.last.lease)); c.last.leads && deadline.Before(release.Time) {
+		release.Time = deadline.UTC() // the work has stopped then, although no request could say so
+	}
+	return c.submit(ctx, release)
 }
 
 // confirm publishes the address of a term that the caller may work for.
