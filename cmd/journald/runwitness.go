@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"time"
 
@@ -72,6 +73,8 @@ func (o *runCommand) container(likelyNamespace string) string {
 	return witness.OwnContainer(likelyNamespace)
 }
 
+func guardLogger() *slog.Logger { return slog.New(slog.NewTextHandler(os.Stderr, nil)) }
+
 // runGuard is the process of the guard.
 func runGuard(args []string) error {
 	text, err := job.Guard(args)
@@ -102,7 +105,7 @@ func (w *will) releaseLease(ctx context.Context, proof *witness.Proof) error {
 	if w.Lease == "" {
 		return nil
 	}
-	lock, err := w.newLock(leaselock.Options{Logger: slog.Default()})
+	lock, err := w.newLock(leaselock.Options{Logger: guardLogger()})
 	if err != nil {
 		return err
 	}
@@ -119,7 +122,7 @@ func (w *will) connectAndReport(ctx context.Context, proof *witness.Proof) error
 	if w.Server == "" {
 		return nil
 	}
-	connection, err := w.connect(ctx, slog.Default())
+	connection, err := w.connect(ctx, guardLogger())
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func TestCopyOfATraceIsNoProof(t *testing.T) {
 
 	elsewhere, err := os.Open("/proc/self/status")
 	require.NoError(t, err)
-	defer elsewhere.Close()
+	defer func() { require.NoError(t, elsewhere.Close()) }()
 	_, err = identify(elsewhere)
 	require.ErrorContains(t, err, "tmpfs")
 }

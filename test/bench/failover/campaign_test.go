@@ -43,7 +43,8 @@ func BenchmarkCampaignHandOver(b *testing.B) {
 					sleep.For(b.Context(), 100*time.Millisecond)
 					began := time.Now()
 					if way == "transfer" {
-						all.running.Go(func() { all.post(all.ctx, component+"/transfer", map[string]string{"to": name, "actor": "a", "reason": "r"}) })
+						order := map[string]string{"to": name, "actor": "a", "reason": "r"}
+						all.running.Go(func() { all.post(all.ctx, component+"/transfer", order) })
 					} else {
 						former()
 					}
