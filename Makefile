@@ -134,6 +134,7 @@ fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the same run
 	go test -tags servers,faults,interop -p 1 -timeout 90m -run '^$$' -bench . $(TESTFLAGS) \
 		$$(grep -rlE --include='*_test.go' '^func Benchmark' . | xargs -n 1 dirname | sort -u)
+	$(MAKE) bench-cluster
 
 .PHONY: crash
 crash: testenv releases ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
