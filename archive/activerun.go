@@ -163,9 +163,9 @@ func (r *activeRun) takeSnapshot() error {
 	if r.hasSnapshot {
 		bucket = bucketShouldExist
 	}
-	go func() { r.saveResult <- r.saveSnapshot(snapshot, bucket) }()
 	r.opts.Logger.DebugContext(r.storeCtx, "storing a snapshot",
 		"sequence", snapshot.Sequence, "bytes", snapshot.Bytes)
+	go func() { r.saveResult <- r.saveSnapshot(snapshot, bucket) }()
 	return nil
 }
 
