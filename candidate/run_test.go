@@ -285,9 +285,8 @@ func TestLostTombstone(t *testing.T) {
 func TestGrantThatArrivesAfterTheLeaseHasEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newSimulation(t, managedPolicy())
-		a := startService(t, sim, "a")
-		a.client.disconnect()
-		a.client.loseResponses() // journald grants it the component
+		// journald grants it the component.
+		a := startService(t, sim, "a", func(c *Config, _ *Callbacks) { c.Client.(*testClient).loseResponses() })
 		advance(time.Second)
 		a.client.disconnect()
 		advance(time.Minute)
