@@ -33,7 +33,7 @@ func TestOnlyContentMayBeLarge(t *testing.T) {
 	body := "<ListBucketResult>" + strings.Repeat(" ", 5<<20) + "</ListBucketResult>"
 	store := storeAnswering(t, http.StatusOK, body)
 	_, err := store.List(t.Context(), "tails")
-	require.ErrorContains(t, err, "more than 4 MiB")
+	require.ErrorContains(t, err, "more than 2 MiB")
 	content, err := store.Get(t.Context(), "tails/1", 0, 6<<20)
 	require.NoError(t, err)
 	require.Len(t, content, len(body))

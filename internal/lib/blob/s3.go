@@ -75,8 +75,8 @@ func (f keyFile) RetrieveWithCredContext(c *credentials.CredContext) (credential
 }
 
 const (
-	// maxAnswer has room for a page of 1,000 keys of 1,024 escaped bytes.
-	maxAnswer = 4 << 20
+	// maxAnswer has room for a page of 1,000 keys of 1,024 bytes. One with tiny keys takes far more memory.
+	maxAnswer = 2 << 20
 
 	// These limit all pages of a listing together.
 	maxObjects   = 1_000_000
