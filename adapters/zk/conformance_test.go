@@ -277,6 +277,7 @@ func (o *object) noisePath() string { return o.root + o.base + "/leaders/noise" 
 
 func (o *object) Write(tb testing.TB, change conformance.Change) {
 	for {
+		require.NoError(tb, o.touch()) // see Read: a lagging server would give ops an old fence, which it writes back
 		ops := o.ops(tb, change)
 		if len(ops) == 0 {
 			return
