@@ -34,7 +34,7 @@ const scenarioDirectory = "CHAOS_SCENARIO_DIRECTORY"
 // all processes of the scenario with that copy.
 func isolated(t *testing.T, scenario func()) {
 	if os.Getenv(scenarioDirectory) != "" {
-		require.Equal(t, 1, os.Getpid(), "%s is not for users to set", scenarioDirectory)
+		require.Equal(t, 1, os.Getppid(), "%s is not for users to set", scenarioDirectory)
 		scenario()
 		return
 	}
@@ -53,7 +53,7 @@ func isolated(t *testing.T, scenario func()) {
 
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
 	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
-		os.Args[0], "-test.run", pattern)
+		"sh", "-c", `"$@"; exit $?`, "init", os.Args[0], "-test.run", pattern) // the shell reaps the orphans of killed workers
 	cmd.Env = append(os.Environ(), scenarioDirectory+"="+dir, "TMPDIR="+dir)
 	cmd.Stdout = io.MultiWriter(t.Output(), report)
 	cmd.Stderr = cmd.Stdout

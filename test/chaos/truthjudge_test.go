@@ -318,9 +318,12 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	near := t.w.around(at)
 	if slices.ContainsFunc(t.unobserved, func(n entry) bool { return n.span().has(at) }) {
 		// A store that may have restarted shows only a lock's life later whether the holder has survived.
+		// So does a Lease that looks expired after an outage, if clocks are wrong.
 		since := moment(at)
 		if t.store == t.w.etcd || t.store == t.w.consul {
 			since = since.widened(max(lockLife+2*tolerance-findsWithin, 0), 0)
+		} else if t.store == t.w.apiServer && strings.HasSuffix(t.name, "-skewed") {
+			since = since.widened(lockLife, 0)
 		}
 		t.total.unknown += compareEvery
 		if t.couldNotKnow(since) {
@@ -506,7 +509,8 @@ func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) 
 func (t *trial) mayNotBeDue(at time.Time) bool {
 	wait := leaderlessAfter + alertWithin
 	return t.isCatchingUp(at) || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
-		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at)
+		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at) ||
+			span{n.Since, n.BoundedUntil.Add(alertWithin)}.has(at) // a leader may be killed between its confirmation and its first work
 	})
 }
 

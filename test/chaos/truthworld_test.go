@@ -308,10 +308,11 @@ func (c *contender) signalAll(children []int, signal syscall.Signal) {
 }
 
 func descendants(id int) (all []int) {
-	lists, _ := filepath.Glob("/proc/[0-9]*/status") // the pattern is valid
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", id)) // the pattern is valid
 	for _, list := range lists {
-		if text, err := os.ReadFile(list); err == nil && bytes.Contains(text, fmt.Appendf(nil, "\nPPid:\t%d\n", id)) {
-			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(list)))
+		text, _ := os.ReadFile(list) // the thread may have ended
+		for word := range strings.FieldsSeq(string(text)) {
+			child, _ := strconv.Atoi(word)
 			all = append(append(all, child), descendants(child)...)
 		}
 	}
