@@ -317,7 +317,7 @@ func (s *site) audit() {
 	}
 	s.until("verify has an answer", func() bool {
 		output, code := s.try("verify")
-		if !strings.Contains(output, "kv differs: outdated") { // until an instance is active
+		if !strings.Contains(output, "kv differs") { // the key is outdated or missing until an instance is active
 			require.Contains(s.t, []int{0, 3}, code, output)
 		}
 		return code == 0
