@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
@@ -94,9 +95,9 @@ func (c collection[T]) list(ctx context.Context, visit func(*T)) (revision strin
 // After a failure it passes nil.
 func (c collection[T]) mirror(ctx context.Context, keep func(*T) bool, changed func(map[string]*T)) {
 	m := &mirror[T]{collection: c, keep: keep, changed: changed}
-	loop := kubeclient.Loop[T]{
+	loop := listwatch.Loop[*kubeclient.Event[T]]{
 		Name: c.resource, StableAfter: healthyWatch,
-		List: m.load, Open: m.watch, Decode: kubeclient.JSON[T], Handle: m.handle, Failed: m.noteFailure,
+		List: m.load, Open: kubeclient.Decoded(m.watch, kubeclient.JSON[T]), Handle: m.handle, Failed: m.noteFailure,
 	}
 	loop.Run(ctx)
 }

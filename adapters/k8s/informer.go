@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/watch"
 
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -124,9 +125,9 @@ func (i *informer) removeHandler(h *eventHandler) {
 // run reads and watches the object until ctx ends. After a failure it waits,
 // longer each time, and starts again.
 func (i *informer) run(ctx context.Context) {
-	loop := kubeclient.Loop[objectVersion]{
+	loop := listwatch.Loop[*kubeclient.Event[objectVersion]]{
 		Name: i.resource.String(), StableAfter: healthyWatch,
-		List: i.load, Open: i.watch, Decode: i.newEventDecoder, Handle: i.handleEvent, Failed: i.waitToRetry,
+		List: i.load, Open: kubeclient.Decoded(i.watch, i.newEventDecoder), Handle: i.handleEvent, Failed: i.waitToRetry,
 	}
 	loop.Run(ctx)
 }

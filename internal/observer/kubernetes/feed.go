@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
@@ -72,13 +73,13 @@ const currentRevision = 0
 
 // run reads and watches the objects until ctx ends.
 func (f *watchFeed) run(ctx context.Context) {
-	loop := kubeclient.Loop[kubewire.Object]{
-		Name: f.query.String(), Resumes: true, StableAfter: minStableWatchAge,
-		List: f.loadObjects, Open: f.watch, Handle: f.handleEvent, Failed: f.noteFailure,
-		Decode: func(body io.Reader) kubeclient.Decoder[kubewire.Object] {
+	loop := listwatch.Loop[*kubeclient.Event[kubewire.Object]]{
+		Name: f.query.String(), IsGone: kubeclient.IsRevisionGone, StableAfter: minStableWatchAge,
+		List: f.loadObjects, Handle: f.handleEvent, Failed: f.noteFailure,
+		Open: kubeclient.Decoded(f.watch, func(body io.Reader) kubeclient.Decoder[kubewire.Object] {
 			decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
 			return kubeclient.Wire(decoder, func(o *kubewire.Object) *kubewire.Object { return o })
-		},
+		}),
 	}
 	loop.Run(ctx)
 }

@@ -9,7 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/leadership-journal/journald/internal/wire/kubeclient"
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 )
@@ -56,7 +56,7 @@ func (i *incidents) noteAnswer(err error) {
 		}
 		return
 	}
-	if i.outageSince.IsZero() || i.lastWrite.Sub(i.outageUntil) > 2*kubeclient.MaxBackoff {
+	if i.outageSince.IsZero() || i.lastWrite.Sub(i.outageUntil) > 2*listwatch.MaxBackoff {
 		i.outageSince = i.lastWrite
 	}
 	if !i.lastWrite.After(i.outageUntil) || i.outageSince.Equal(i.lastWrite) {

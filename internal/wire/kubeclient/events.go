@@ -1,6 +1,7 @@
 package kubeclient
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,8 +9,10 @@ import (
 	"iter"
 	"strconv"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
 
@@ -36,6 +39,30 @@ func Events[T any](body io.ReadCloser, decode func(io.Reader) Decoder[T]) iter.S
 		}
 	}
 }
+
+// Decoded returns the Open of a [listwatch.Loop]. open starts a watch, see [Timeouts.OpenWatch].
+func Decoded[T any](
+	open func(context.Context, uint64) (io.ReadCloser, error), decode func(io.Reader) Decoder[T],
+) func(context.Context, uint64) (listwatch.Watch[*Event[T]], error) {
+	return func(ctx context.Context, revision uint64) (w listwatch.Watch[*Event[T]], _ error) {
+		body, err := open(ctx, revision)
+		if err != nil {
+			return w, err
+		}
+		next := decode(body)
+		w.Close, w.Next = body.Close, func() (*Event[T], uint64, error) {
+			e, err := next.read()
+			if err != nil {
+				return nil, 0, err
+			}
+			return e, e.Revision, nil
+		}
+		return w, nil
+	}
+}
+
+// IsRevisionGone reports whether the API server has discarded the revision that a request asked for.
+func IsRevisionGone(err error) bool { return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) }
 
 func (next Decoder[T]) read() (*Event[T], error) {
 	e := new(Event[T])

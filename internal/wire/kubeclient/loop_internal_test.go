@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 )
 
 func TestLoopListsOnlyAfterAGap(t *testing.T) {
@@ -22,19 +24,22 @@ func TestLoopListsOnlyAfterAGap(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			answers, got := []string{change + "{", gone, gone, "", "", "", ""}, ""
-			loop := Loop[struct{}]{
-				Resumes: resumes, StableAfter: time.Second, Decode: JSON[struct{}],
-				List: func(context.Context) (uint64, error) { got += "list "; return 5, nil },
-				Open: func(_ context.Context, revision uint64) (body io.ReadCloser, _ error) {
+			loop := listwatch.Loop[*Event[struct{}]]{
+				StableAfter: time.Second,
+				List:        func(context.Context) (uint64, error) { got += "list "; return 5, nil },
+				Open: Decoded(func(_ context.Context, revision uint64) (body io.ReadCloser, _ error) {
 					got += fmt.Sprintf("@%d ", revision)
 					body, answers = io.NopCloser(strings.NewReader(answers[0])), answers[1:]
 					return body, nil
-				},
+				}, JSON[struct{}]),
 				Handle: func(*Event[struct{}]) { got += "event " },
 				Failed: func(_ context.Context, _ error, _ bool, backoff time.Duration) time.Duration {
 					got += backoff.String() + " "
 					return backoff
 				},
+			}
+			if resumes {
+				loop.IsGone = IsRevisionGone
 			}
 			loop.Run(ctx)
 			require.Equal(t, want, got)

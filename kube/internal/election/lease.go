@@ -3,6 +3,7 @@ package election
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"math"
 	"time"
 
@@ -10,10 +11,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/utils/ptr"
 
+	"github.com/leadership-journal/journald/kube/internal/listwatch"
 	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
@@ -90,26 +91,10 @@ func (e *Elector) write(ctx context.Context, lease *coordination.Lease, n note) 
 // watch signals the changes that others make. It only saves time: each decision
 // rests on a read, and the elector also polls.
 func (e *Elector) watch(ctx context.Context) {
-	options := meta.ListOptions{
-		FieldSelector:   fields.OneTermEqualSelector("metadata.name", e.config.Lock.LeaseMeta.Name).String(),
-		ResourceVersion: "0",
-	}
 	hasWarned := false
-	wait.NonSlidingUntilWithContext(ctx, func(ctx context.Context) {
-		w, err := e.leases.Watch(ctx, options)
-		if apierrors.IsForbidden(err) {
-			if !hasWarned {
-				e.config.Logger.Info("Handovers are slow without the right to watch the Lease", "error", err)
-			}
-			hasWarned = true
-			sleep(ctx, e.config.LeaseDuration, nil)
-		}
-		if err != nil {
-			return // the next read logs an outage
-		}
-		defer w.Stop()
-		defer context.AfterFunc(ctx, w.Stop)()
-		for event := range w.ResultChan() {
+	loop := listwatch.Loop[watch.Event]{
+		Name: "the Lease", StableAfter: e.config.RetryPeriod, MaxBackoff: e.config.RetryPeriod, Open: e.openWatch,
+		Handle: func(event watch.Event) {
 			lease, ok := event.Object.(*coordination.Lease)
 			if ok && (event.Type == watch.Deleted || holderOf(lease) != e.config.Lock.Identity()) {
 				select {
@@ -117,8 +102,42 @@ func (e *Elector) watch(ctx context.Context) {
 				default:
 				}
 			}
-		}
-	}, e.config.RetryPeriod)
+		},
+		Failed: func(_ context.Context, err error, _ bool, backoff time.Duration) time.Duration {
+			if !apierrors.IsForbidden(err) {
+				return backoff // the next read logs an outage
+			}
+			if !hasWarned {
+				e.config.Logger.Info("Handovers are slow without the right to watch the Lease", "error", err)
+			}
+			hasWarned = true
+			return e.config.LeaseDuration
+		},
+	}
+	loop.Run(ctx)
+}
+
+func (e *Elector) openWatch(ctx context.Context, _ uint64) (listwatch.Watch[watch.Event], error) {
+	w, err := e.leases.Watch(ctx, meta.ListOptions{
+		FieldSelector:   fields.OneTermEqualSelector("metadata.name", e.config.Lock.LeaseMeta.Name).String(),
+		ResourceVersion: "0",
+	})
+	if err != nil {
+		return listwatch.Watch[watch.Event]{}, err
+	}
+	return listwatch.Watch[watch.Event]{
+		Next: func() (watch.Event, uint64, error) {
+			select {
+			case event, isOpen := <-w.ResultChan():
+				if isOpen {
+					return event, 0, nil
+				}
+			case <-ctx.Done():
+			}
+			return watch.Event{}, 0, io.EOF
+		},
+		Close: func() error { w.Stop(); return nil },
+	}, nil
 }
 
 // sleep reports whether a signal has ended it.

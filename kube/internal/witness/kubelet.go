@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/leadership-journal/journald/kube/internal/listwatch"
 )
 
 // Kubelet reads the kubelets' reports from the API server. It needs only the right to watch pods.
@@ -18,29 +20,46 @@ type Kubelet struct {
 	Failed func(error)
 }
 
-const minWatchBackoff, maxWatchBackoff = 200 * time.Millisecond, time.Minute
-
 // Await returns the proof that a container has ended, or nil if ctx ends first.
-func (k Kubelet) Await(ctx context.Context, c Container) *Proof {
+func (k Kubelet) Await(ctx context.Context, c Container) (proof *Proof) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	w := containerWatch{Container: c, seenRunning: map[string]bool{}}
 	query := map[string]string{"watch": "true", "resourceVersion": "0", "fieldSelector": "metadata.name=" + c.Pod}
-	for wait, hasFailed := minWatchBackoff, false; ; wait = min(2*wait, maxWatchBackoff) {
-		opened := time.Now()
-		if body, err := k.Get(ctx, "/api/v1/namespaces/"+c.Namespace+"/pods", query); err == nil {
-			if proof := w.read(body); proof != nil {
-				return proof
+	hasFailed := false
+	loop := listwatch.Loop[*pod]{
+		Name: c.Pod, StableAfter: time.Second, MaxBackoff: time.Minute, // the right is optional
+		Open: func(ctx context.Context, _ uint64) (listwatch.Watch[*pod], error) {
+			body, err := k.Get(ctx, "/api/v1/namespaces/"+c.Namespace+"/pods", query)
+			if err == nil {
+				return podsIn(body), nil
 			}
-		} else if !hasFailed && ctx.Err() == nil {
-			hasFailed = true
-			k.Failed(err)
-		}
-		if time.Since(opened) >= time.Second {
-			wait = minWatchBackoff
-		}
-		if !pause(ctx, wait) {
-			return nil
-		}
+			if !hasFailed && ctx.Err() == nil {
+				hasFailed = true
+				k.Failed(err)
+			}
+			return listwatch.Watch[*pod]{}, err
+		},
+		Handle: func(p *pod) {
+			if proof = w.judge(p); proof != nil {
+				cancel()
+			}
+		},
+		Failed: func(_ context.Context, _ error, _ bool, backoff time.Duration) time.Duration { return backoff },
 	}
+	loop.Run(ctx)
+	return proof
+}
+
+func podsIn(body io.ReadCloser) listwatch.Watch[*pod] {
+	events := json.NewDecoder(body)
+	return listwatch.Watch[*pod]{Close: body.Close, Next: func() (*pod, uint64, error) {
+		var event struct {
+			Object pod `json:"object"`
+		}
+		err := events.Decode(&event)
+		return &event.Object, 0, err
+	}}
 }
 
 // pod has the parts of a pod that a proof depends on.
@@ -101,22 +120,6 @@ func (p *pod) kubeletsStatuses() (statuses []containerStatus) {
 type containerWatch struct {
 	Container
 	seenRunning map[string]bool // by container id
-}
-
-// read returns nil when the watch ends or fails.
-func (w *containerWatch) read(body io.ReadCloser) *Proof {
-	defer func() { _ = body.Close() }() // it was only read
-	for events := json.NewDecoder(body); ; {
-		var event struct {
-			Object pod `json:"object"`
-		}
-		if events.Decode(&event) != nil {
-			return nil
-		}
-		if proof := w.judge(&event.Object); proof != nil {
-			return proof
-		}
-	}
 }
 
 func (w *containerWatch) judge(p *pod) *Proof {

@@ -14,6 +14,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"strconv"
 	"sync"
@@ -26,6 +27,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
+	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/witness"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
@@ -200,16 +202,20 @@ func (l *Lock) awaitChange(ctx context.Context, version string, atMost time.Dura
 		case <-ctx.Done():
 		}
 	})
-	events, err := l.request("GET").Param("watch", "true").Param("resourceVersion", version).
-		Param("fieldSelector", "metadata.name="+l.Name).Stream(ctx)
-	if err == nil {
-		for _, err := range kubeclient.Events(events, kubeclient.JSON[struct{}]) {
-			if err == nil {
-				return
-			}
-		}
+	loop := listwatch.Loop[*kubeclient.Event[struct{}]]{
+		Name: l.Name, StableAfter: time.Second,
+		Open: kubeclient.Decoded(func(ctx context.Context, _ uint64) (io.ReadCloser, error) {
+			return l.request("GET").Param("watch", "true").Param("resourceVersion", version).
+				Param("fieldSelector", "metadata.name="+l.Name).Stream(ctx)
+		}, kubeclient.JSON[struct{}]),
+		Handle: func(*kubeclient.Event[struct{}]) { cancel() },
+		Failed: func(ctx context.Context, _ error, _ bool, _ time.Duration) time.Duration {
+			sleep.For(ctx, l.Duration/10)
+			cancel() // the caller reads the Lease, and reports an outage
+			return 0
+		},
 	}
-	sleep.For(ctx, l.Duration/10)
+	loop.Run(ctx)
 }
 
 // keep renews the Lease until ctx ends, or returns why the work must stop.
