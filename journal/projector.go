@@ -27,6 +27,21 @@ type Takeover struct {
 	// LastActive is the last time at which an instance is known to have been active. It is
 	// missing if that was a moment ago, or is not known.
 	LastActive time.Time `json:"lastActive,omitzero"`
+
+	Origin Origin `json:"origin,omitzero"`
+	unknownMembers
+}
+
+// Origin lets a copy of a journal find out whether its original still runs.
+type Origin struct {
+	Journal   string     `json:"journal"` // its id
+	Locations []Location `json:"locations"`
+	unknownMembers
+}
+
+// Location is a place at which a journal shows that it is alive: its archive, or a URL of its HTTP API.
+type Location struct {
+	Address string `json:"address"`
 	unknownMembers
 }
 

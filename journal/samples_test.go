@@ -174,7 +174,8 @@ func TestMembersSinceRules3(t *testing.T) {
 		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true,"renews":true,"stopWithin":"15s","job":true,"oncePer":"1h","defers":true,"lapsed":4}`,
 		"transfer": `{"actor":"a","reason":"x","projector":7,"basis":40,"cause":[9]}`,
 		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
-		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h","lastActive":"2026-08-01T03:12:00Z"}`,
+		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h","lastActive":"2026-08-01T03:12:00Z",` +
+			`"origin":{"journal":"1f","locations":[{"address":"http://a:1"}]}}`,
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"hold":     `{"session":"s","reason":"x","projector":7,"basis":40,"ahead":2,"relayed":true}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
@@ -200,7 +201,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Renews", "Lapsed", "LastActive"}, f.Name) ||
+			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Renews", "Lapsed", "LastActive", "Origin"}, f.Name) ||
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}

@@ -65,6 +65,9 @@ type Config struct {
 	// may fold its group by older rules. A change brings another takeover.
 	ForgetAfter func() time.Duration
 
+	// Origin is stored in each takeover. It may be zero.
+	Origin journal.Origin
+
 	// DropLeader removes forgotten components from the built-in bucket. It may be nil.
 	DropLeader DropLeader
 
@@ -817,7 +820,7 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 
 	rules := p.rules()
 	takeover := &journal.Takeover{Instance: p.cfg.Instance, Rules: rules, ForgetAfter: policy.Duration(p.forgetAfter(rules))}
-	takeover.LastActive = p.outageStart(ctx)
+	takeover.LastActive, takeover.Origin = p.outageStart(ctx), p.cfg.Origin
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
 		Source: journal.RoleProjector.Source(p.cfg.Instance),

@@ -22,7 +22,10 @@ const projectorTimeout = 15 * time.Second
 // the loop that applies the journal's records to the view, has stalled. It
 // ignores NATS and the backends, because restarting this process would not
 // repair them.
-func (s *Server) livez(w http.ResponseWriter, _ *http.Request) error {
+func (s *Server) livez(w http.ResponseWriter, r *http.Request) error {
+	if id := r.Header.Get(api.JournalHeader); id != "" && s.opts.AnswerCopy != nil {
+		w.Header().Set(api.JournalHeader, s.opts.AnswerCopy(r.Context(), id))
+	}
 	lastProgress := s.opts.Projector.Status().Ticked
 	if lastProgress.IsZero() {
 		lastProgress = s.startedAt

@@ -114,6 +114,9 @@ type Options struct {
 	// It is optional.
 	ReadOnly func() error
 
+	// AnswerCopy returns the identity of the journal if it has that id and is active, or "". It is optional.
+	AnswerCopy func(ctx context.Context, id string) string
+
 	// AppendObstacle returns a known reason why no event can be stored now, or
 	// nil. Optional.
 	AppendObstacle func() error

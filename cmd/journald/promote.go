@@ -83,8 +83,8 @@ func (p *process) promote(ctx context.Context, c *config.Config, force bool) err
 func (p *process) checkPromotion(ctx context.Context, archive *config.Archive, original string) error {
 	open, location := node.Opener(archive, p.env), backup.Absolute(archive.Location)
 	if m := open.FindLiving(ctx, original, location); m != nil {
-		return &exitError{code: exitConflict, err: fmt.Errorf("nothing was changed: %s, is alive and owns %s. "+
-			"If that is this journal, it needs no promotion. Otherwise stop it first", backup.Describe(m), m.Location)}
+		return &exitError{code: exitConflict, err: fmt.Errorf("nothing was changed: %s, is alive at %s. "+
+			"If that is this journal, it needs no promotion. Otherwise stop it first", backup.Describe(m), printable(m.Location))}
 	}
 	if location == "" {
 		return nil

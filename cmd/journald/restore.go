@@ -88,7 +88,7 @@ func (p *process) restore(ctx context.Context, effective *config.Effective, name
 	}
 	fmt.Fprintf(p.err, "Restored: the journal continues at sequence %d. Start `journald serve`.\n", sequence)
 	if r.CopyOf != "" {
-		fmt.Fprintf(p.err, "It is a passive copy of the journal of %s. It answers questions, and stays passive until `journald promote`.\n",
+		fmt.Fprintf(p.err, "It is a passive copy of the journal at %s. It answers questions, and stays passive until `journald promote`.\n",
 			printable(r.CopyOf))
 	}
 	return nil

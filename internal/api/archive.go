@@ -25,3 +25,6 @@ type Archive struct {
 
 // PassiveHeader is in each answer of a passive copy, whose leaders are those of its backup.
 const PassiveHeader = "Journald-Passive"
+
+// JournalHeader has a journal's id in the request of a copy to /livez, and its whole identity in the answer of the original.
+const JournalHeader = "Journald-Journal"

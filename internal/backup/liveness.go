@@ -60,10 +60,17 @@ func Describe(m *segment.Mark) string {
 
 // FindLiving returns a mark that is being renewed at one of the locations, or at the
 // location from which such an archive was copied. It waits while a mark is fresh. A
-// location that can't be read has none, since it may be lost with its journal.
+// location that can't be read has none, since it may be lost with its journal. A URL is
+// asked instead, see [probe].
 func (open Opener) FindLiving(ctx context.Context, locations ...string) *segment.Mark {
 	for i := 0; i < len(locations); i++ {
 		if locations[i] == "" || slices.Contains(locations[:i], locations[i]) {
+			continue
+		}
+		if isURL(locations[i]) {
+			if m := probe(ctx, locations[i]); m != nil {
+				return m
+			}
 			continue
 		}
 		a, err := open(locations[i])

@@ -15,7 +15,7 @@ import (
 )
 
 // copyOfKey is in the stream's metadata of a passive copy. Its value is the location
-// of the original's archive.
+// at which the original was found.
 const copyOfKey = "journald-copy-of"
 
 // ErrPassive is the reason for which a copy refuses to act.
@@ -55,8 +55,7 @@ func (o *Owner) admit(ctx context.Context, waitFor func(string)) error {
 		return err
 	}
 	original, err := identity.Lookup(ctx, o.Log.JetStream(), copyOfKey)
-	if err != nil || (o.Archive == nil && last.Archive == "" && original == "") {
-		o.isAdmitted = true
+	if err != nil {
 		return err
 	}
 
@@ -68,9 +67,13 @@ func (o *Owner) admit(ctx context.Context, waitFor func(string)) error {
 	if errors.Is(verdict, errOutdated) {
 		return verdict
 	}
-	if hasMoved && original == "" && !errors.Is(verdict, errForeign) {
-		waitFor("a sign of life in the archive, since this data directory may be a copy")
-		if m := o.Open.FindLiving(ctx, o.Location, last.Archive); m != nil && !o.hasActiveInstance(ctx) {
+	if hasMoved && original == "" {
+		archives := []string{o.Location, last.Archive}
+		if errors.Is(verdict, errForeign) {
+			archives = nil
+		}
+		waitFor("a sign of life from elsewhere, since this data directory may be a copy")
+		if m := o.Open.findOriginal(ctx, o.newestOrigin(ctx), archives...); m != nil && !o.hasActiveInstance(ctx) {
 			original = m.Location
 		}
 	}

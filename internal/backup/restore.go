@@ -54,7 +54,8 @@ type Restore struct {
 	// Announce is called before the wait for the leases.
 	Announce func(last uint64, at time.Time, wait time.Duration)
 
-	key *seal.Key
+	key    *seal.Key
+	origin journal.Origin // of the backup
 }
 
 // A restored journal continues at the number of ticks since a fixed time. That is
@@ -338,8 +339,16 @@ func (r *Restore) awaitLeases(ctx context.Context, v *view.View) error {
 	if !m.Renewed.Equal(r.Mark.Renewed) || r.Archive.Last() != v.Sequence() {
 		return stillAlive(m)
 	}
+	epoch, _ := v.Projector()
+	err = r.Archive.Each(ctx, max(epoch, 1), max(epoch, 1), nil, func(batch []journal.Record) error {
+		r.origin = originIn(batch)
+		return nil
+	})
+	if err != nil {
+		r.Logger.WarnContext(ctx, noOrigin, "error", err)
+	}
 	// An original that was restarting is back by now.
-	if m := r.Open.FindLiving(ctx, r.SourceLocation, r.Mark.Location); m != nil {
+	if m := r.Open.findOriginal(ctx, r.origin, r.SourceLocation, r.Mark.Location); m != nil {
 		r.CopyOf = m.Location
 	}
 	return nil

@@ -320,6 +320,7 @@ func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Positions = observer.NewPositions(n.Log.JetStream(), n.Log.Replicas())
 	c.Instance = n.effective.Instance
 	c.Log = n.Log
+	c.Origin = n.owner.Origin(n.ownURLs())
 	c.Lease = originalsLease{n.Log.NewLease(leaseDuration), n.owner}
 	c.Connect = n.targets.Connect
 	c.Leaders, c.ScanLeaders, c.DropLeader = n.leaders.Target, n.leaders.Scan, n.leaders.Drop
@@ -359,6 +360,7 @@ func (n *Node) newServer(
 		ConfirmedEnd:   n.confirmedEnd,
 		Durability:     n.durability,
 		ReadOnly:       n.owner.Passive,
+		AnswerCopy:     n.owner.AnswerCopy,
 		AppendObstacle: n.Log.Obstacle,
 		AdoptRebuild:   n.adoptRebuild,
 		Logger:         n.logger,

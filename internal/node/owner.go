@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+	"net"
+	"os"
 	"time"
 
 	"github.com/leadership-journal/journald/archive/ledger"
@@ -29,6 +31,28 @@ func (n *Node) newOwner() *backup.Owner {
 			return key, nil
 		},
 	}
+}
+
+// ownURLs returns the URLs at which a copy of the journal may reach this instance.
+func (n *Node) ownURLs() (urls []string) {
+	scheme := "http://"
+	if n.tls != nil {
+		scheme = "https://"
+	}
+	host, port, err := net.SplitHostPort(n.Address())
+	if err != nil || !net.ParseIP(host).IsUnspecified() {
+		return []string{scheme + n.Address()}
+	}
+	if name, err := os.Hostname(); err == nil {
+		urls = append(urls, scheme+net.JoinHostPort(name, port))
+	}
+	addresses, _ := net.InterfaceAddrs() // a sandbox may hide them, and then the name has to do
+	for _, address := range addresses {
+		if a, ok := address.(*net.IPNet); ok && a.IP.IsGlobalUnicast() {
+			urls = append(urls, scheme+net.JoinHostPort(a.IP.String(), port))
+		}
+	}
+	return append(urls, scheme+"127.0.0.1:"+port)
 }
 
 // admit refuses an outdated journal, and finds out whether it is a passive copy. A

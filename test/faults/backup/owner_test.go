@@ -110,6 +110,40 @@ func TestRestoredCopyIsPassiveUntilPromoted(t *testing.T) {
 	require.Equal(t, api.Journal{ID: original.ID, Generation: 2, Identity: promoted.Identity}, promoted)
 }
 
+// The original has no archive, so only its records lead to it.
+func TestCopyFromAnExportIsPassive(t *testing.T) {
+	for command, members := range map[string]int{"restore": 1, "import": 3} {
+		t.Run(command, func(t *testing.T) {
+			s := newSite(t, members)
+			s.archive = ""
+			s.more = shortLease + "zookeeper: {servers: [\"" + testenv.ZooKeeper(t).Addr(0) + "\"]}\n" +
+				"groups: [{name: g, targets: [{name: zk, kind: zk, layout: json, path: '/" + command + "/{component}'}]}]\n"
+			s.start()
+			s.publish(1)
+			s.awaitOutput("2 compared, no difference", "diff")
+			s.run("export", "-f", s.path("backup.jsonl"))
+
+			other := s.beside()
+			if command == "restore" {
+				other.useDirectory("archive")
+				other.more = withRetention + other.more
+			}
+			other.run(command, s.path("backup.jsonl"), "--config", other.file())
+			other.launch("serve", other.members...)
+			other.awaitOutput("g/c", "get", "leaders")
+			other.fails("passive copy", "check")
+			other.fails("is alive", "promote", "--config", other.file())
+			s.publish(1)
+			s.awaitOutput("2 compared, no difference", "diff")
+
+			s.stop(syscall.SIGKILL, s.members...)
+			other.run("promote", "--config", other.file())
+			other.published.Store(s.published.Load())
+			other.publish(1)
+		})
+	}
+}
+
 func TestClonedDiskIsPassive(t *testing.T) {
 	s := newSite(t, 1)
 	s.start()
