@@ -278,11 +278,15 @@ func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
 		return
 	}
 	for c := range f.group.index.overlapsByCandidate[k.Name] {
+		before := len(c.Handover.Overlaps)
 		c.Handover.Overlaps = slices.DeleteFunc(c.Handover.Overlaps, func(o Overlap) bool {
 			s := c.endedSession(o.Session)
 			return s != nil && s.Candidate == k.Name
 		})
-		f.affectedComponents = append(f.affectedComponents, c)
+		// An index that was rebuilt from a snapshot lacks the overlaps that had ended.
+		if len(c.Handover.Overlaps) < before || !f.group.has(feature.EndedOverlaps) {
+			f.affectedComponents = append(f.affectedComponents, c)
+		}
 	}
 	delete(f.group.index.overlapsByCandidate, k.Name)
 }

@@ -292,6 +292,11 @@ func TestYieldCause(t *testing.T) {
 				if p.IsRelayed() {
 					continue
 				}
+				if y, ok := p.Data[0].(*journal.Yield); ok && y.Balances {
+					group := g.view.Group(p.Group)
+					require.ElementsMatch(t, []uint64{group.Components[p.Component].Epoch, group.Candidates[y.To].Joined}, p.Cause)
+					continue
+				}
 				switch p.Data[0].(type) {
 				case *journal.Yield, *journal.Hold:
 					require.True(t, slices.ContainsFunc(p.Cause, func(sequence uint64) bool {

@@ -161,6 +161,9 @@ func (f *recordApplier) ignoresTimeOf(n *claim) bool {
 func (c *Component) placeLowerRevision(n, earlier, newest *claim) ruling {
 	// A former leader made all its reports before its successor's was stored. With a right
 	// clock it therefore never insists, however late they arrive.
+	if successor := c.Evidence.find(func(k *claim) bool { return k.hasHigherRevision(n) }); successor != nil && !newest.hasHigherRevision(n) {
+		newest.Heard = max(newest.Heard, successor.Heard) // the successor has no term, since it was over on arrival
+	}
 	isMisdated := earlier != nil && n.keepsPaceWith(earlier) && n.lag() > longestDelay
 	switch {
 	case n.Stated <= newest.Heard && !isMisdated:

@@ -226,3 +226,23 @@ func TestTermFromOlderRulesIsCorrected(t *testing.T) {
 		require.Equal(t, "present", f.component("web").Leader().Address)
 	}
 }
+
+// The higher revision came with a term that was over already, so it is not that of the newest term.
+func TestLateReportsDoNotInsistAgainstARefusedSuccessor(t *testing.T) {
+	f := newTestJournal(t)
+	grant := func(revision uint64, stated, heard int) view.Verdict {
+		f.sequence++
+		return f.view.Apply(new(newRecord(t, f.sequence, epoch.Add(time.Duration(heard)*time.Second), journal.Event{
+			ID: fmt.Sprint(f.sequence), Source: "candidate/k", Group: "g", Component: "web",
+			Time: epoch.Add(time.Duration(stated) * time.Second),
+			Data: &journal.Grant{
+				Candidate: fmt.Sprint("k", revision), Session: fmt.Sprint(revision), Lock: &journal.Lock{Kind: "lease", Revision: revision},
+			},
+		}))).Verdict
+	}
+	require.Equal(t, view.Applied, grant(1, 0, 0))
+	f.publish("web", &journal.Revoke{Session: "3", Reason: "lost"})
+	require.Equal(t, view.Stale, grant(3, 30, 30))
+	require.Equal(t, view.Stale, grant(2, 10, 40))
+	require.Equal(t, view.Stale, grant(2, 20, 60))
+}

@@ -47,6 +47,7 @@ const (
 	DroppedOrders Feature = 6 // rule OrderDropped
 	ClockSteps    Feature = 6 // rule ClockStep
 	RenewingJoins Feature = 6 // rule RenewingJoin
+	EndedOverlaps Feature = 6 // a restart changes no component in which the candidate's overlap has ended before
 	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
 
 	Failures         Feature = 6 // rules Failure, CrashLoop and Regrant, and NoLeader counts all downtime

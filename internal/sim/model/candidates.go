@@ -18,6 +18,7 @@ type candidate struct {
 	name                 string
 	incarnation          string
 	joinSequence         uint64 // sequence of its join, or 0 if it is not a member
+	lastJoinSequence     uint64 // a member may join again
 	hasLeft              bool
 	components           []string
 	priority             int
@@ -140,6 +141,7 @@ func (m *Model) join(d *journal.Join) string {
 		k.joinSequence = m.sequence
 		k.hasLeft = false
 	}
+	k.lastJoinSequence = m.sequence
 
 	// By joining, a candidate shows that it has stopped its superseded terms.
 	for _, c := range m.components {

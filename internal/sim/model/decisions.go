@@ -136,8 +136,8 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 	mustYield := (t.grantedWhileUnfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
 	successors := m.aliveCandidates(m.successors(c, nil))
 	isUnwanted := t.grantedWhileExcluded && holder.excluded && !rateLimited && !m.paused
-	if t.grantedAsLastResort && !mustYield {
-		successors = slices.DeleteFunc(successors, func(k *candidate) bool { return k.joinSequence < t.epoch })
+	if !mustYield && m.anyOpenTerm(func(o *term) bool { return o.Candidate == t.Candidate && o.grantedAsLastResort }) {
+		successors = slices.DeleteFunc(successors, func(k *candidate) bool { return k.lastJoinSequence < t.epoch })
 	}
 	if len(successors) > 0 && (mustYield && !t.forcedByOperator || isUnwanted) {
 		return successors[0].name, true
