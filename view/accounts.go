@@ -123,10 +123,13 @@ func (f *recordApplier) noteWait(c *Component, at time.Time) {
 	if last == nil || timestampOf(since) != last.Until || t.Began != 0 {
 		w.Since = timestampOf(since)
 	}
+	if w.Since == 0 && at.Sub(since) < LongWait {
+		return
+	}
 	if k := g.Candidates[t.Candidate]; k != nil {
 		w.Join = k.JoinedAnew
 	}
-	if w.Since != 0 || (w.Join != 0 && at.Sub(since) >= LongWait) {
+	if w.Since != 0 || w.Join != 0 {
 		t.mutableNotes().Wait = new(w)
 	}
 }

@@ -35,7 +35,7 @@ type PendingOrder struct {
 }
 
 // applyOrder applies an order, unless it has to wait for its approval.
-func (f *recordApplier) applyOrder(o *journal.Order) Result {
+func (f *recordApplier) applyOrder(o *journal.Order) judgement {
 	data := f.record.Event.Data
 	if decision, _ := journal.DecisionOf(data); decision != nil {
 		// journald's own orders, such as the end of a timed pause, need no
@@ -77,7 +77,7 @@ func (g *Group) needsApproval(data journal.Data) bool {
 
 // addPendingOrder adds the current order to the group's pending orders. A
 // transfer that is already impossible is rejected right away instead.
-func (f *recordApplier) addPendingOrder() Result {
+func (f *recordApplier) addPendingOrder() judgement {
 	g, e := f.group, &f.record.Event
 	why := ""
 	switch d := e.Data.(type) {
@@ -116,7 +116,7 @@ func (f *recordApplier) addPendingOrder() Result {
 
 // approveOrder applies the current record as the approval of the pending order
 // with the given sequence.
-func (f *recordApplier) approveOrder(sequence uint64) Result {
+func (f *recordApplier) approveOrder(sequence uint64) judgement {
 	i, why := f.findPendingOrder(sequence)
 	if why != "" {
 		return f.result(Invalid, why)
@@ -143,7 +143,7 @@ func (f *recordApplier) approveOrder(sequence uint64) Result {
 }
 
 // rejectOrder discards a pending or scheduled order without applying it.
-func (f *recordApplier) rejectOrder(d *journal.Reject) Result {
+func (f *recordApplier) rejectOrder(d *journal.Reject) judgement {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}

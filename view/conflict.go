@@ -12,7 +12,7 @@ import (
 
 // refuseExternalGrant refuses a grant in a managed group. A service gets that verdict as its
 // answer, but nobody would see an observer's, so it raises an alert (rule ElectionConflict).
-func (f *recordApplier) refuseExternalGrant(d *journal.Grant) Result {
+func (f *recordApplier) refuseExternalGrant(d *journal.Grant) judgement {
 	s, t := f.component.endedSession(d.Session), f.component.Term
 	wasTerm := (s != nil && s.hadTerm()) || (t != nil && t.Session == d.Session)
 	if f.group.has(feature.ElectionConflict) && f.record.Event.Role() == journal.RoleObserver && !wasTerm {

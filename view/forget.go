@@ -69,10 +69,10 @@ func (f *recordApplier) beginGroup() {
 // noteUse starts the times of what a record is about. Alerts, writes and observations
 // don't count, since each restart of journald may bring some.
 func (f *recordApplier) noteUse(verdict Verdict) {
-	g, now := f.group, timestampOf(f.view.time)
-	if g.forgetAfter == 0 {
+	if f.group.forgetAfter == 0 {
 		return
 	}
+	g, now := f.group, timestampOf(f.view.time)
 	_, isWatch := f.record.Event.Data.(*journal.Watch)
 	counts := verdict == Applied && !isWatch && f.record.Event.Role() != journal.RoleProjector
 	if counts {
@@ -208,7 +208,7 @@ func (g *Group) MayForget(c *Component, d *journal.Forget, now time.Time) bool {
 
 // applyForget marks a component or the group. It is removed after the rest of the record's
 // work, and the result still has it, for those who keep state of their own about it.
-func (f *recordApplier) applyForget(d *journal.Forget) Result {
+func (f *recordApplier) applyForget(d *journal.Forget) judgement {
 	g, c := f.group, f.component
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)

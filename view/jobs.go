@@ -130,12 +130,12 @@ func (f *recordApplier) noteTick(k *Candidate, d *journal.Join) {
 
 // beginRun is called with the first confirmation of a term.
 func (f *recordApplier) beginRun(c *Component) {
-	j, k := c.job(), f.group.Candidates[c.Term.Candidate]
+	j := c.job()
 	if j == nil {
 		return
 	}
 	t := tick{At: f.view.time, OncePer: j.Tick.OncePer}
-	if k != nil && k.Tick != nil && k.Tick.OncePer != 0 {
+	if k := f.group.Candidates[c.Term.Candidate]; k != nil && k.Tick != nil && k.Tick.OncePer != 0 {
 		t = *k.Tick
 		j.IsEarly = j.Confirmed != 0 && t.periodOf(t.At).Equal(j.usedPeriod(t))
 	} else {

@@ -194,7 +194,7 @@ func (g *Group) evictOldestAbsentCandidate() {
 
 // applyJoin handles a join: it adds a candidate, or changes its components and
 // priority (rule Join).
-func (f *recordApplier) applyJoin(d *journal.Join) Result {
+func (f *recordApplier) applyJoin(d *journal.Join) judgement {
 	if why := f.namesakeRefusal(d); why != "" {
 		f.departFromReleasedRules()
 		return f.result(Stale, why)
@@ -316,7 +316,7 @@ func (k *Candidate) startIncarnation(incarnation string) {
 
 // applyLeave handles a leave: the candidate takes no part in elections any more
 // (rule Leave).
-func (f *recordApplier) applyLeave(d *journal.Leave) Result {
+func (f *recordApplier) applyLeave(d *journal.Leave) judgement {
 	k := f.group.Candidates[d.Candidate]
 	if k == nil || k.Incarnation != d.Incarnation || k.Joined == 0 {
 		return f.result(Stale, "that incarnation has not joined")
@@ -353,7 +353,7 @@ func (f *recordApplier) releaseTerms(k *Candidate) {
 }
 
 // applyHealthRun handles the result of a health run (rule HealthRank).
-func (f *recordApplier) applyHealthRun(d *journal.Health) Result {
+func (f *recordApplier) applyHealthRun(d *journal.Health) judgement {
 	k := f.findOrAddCandidate(d.Candidate)
 	if old := k.findReplacedIncarnation(d.Incarnation); old != nil {
 		// A new health run from a replaced incarnation, as opposed to a
@@ -417,7 +417,7 @@ func (k *Candidate) healthState() healthState {
 
 // addHealthBeforeJoin stores a health run that arrives before the join of its
 // incarnation.
-func (f *recordApplier) addHealthBeforeJoin(k *Candidate, d *journal.Health) Result {
+func (f *recordApplier) addHealthBeforeJoin(k *Candidate, d *journal.Health) judgement {
 	i := k.healthBeforeJoinIndex(d.Incarnation)
 	if i < 0 {
 		k.Early = keepNewest(append(k.Early, healthBeforeJoin{Incarnation: d.Incarnation}), maxShortListLength)
@@ -534,7 +534,7 @@ func (f *recordApplier) noteHealthPassed(k *Candidate) {
 
 // applySilence handles a decision that a candidate is silent. Its health
 // becomes unknown (rule CandidateSilent).
-func (f *recordApplier) applySilence(d *journal.Stale) Result {
+func (f *recordApplier) applySilence(d *journal.Stale) judgement {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}

@@ -23,15 +23,13 @@ import (
 //
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
-func (f *recordApplier) applyObservation(d *journal.Watch) Result {
+func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 	if f.component != nil && f.group.has(feature.Causes) && d.Cause != nil && f.record.Event.Role() == journal.RoleObserver {
 		f.applyCause(d.Cause)
 	}
 	if f.component != nil && f.group.has(feature.ObserverNotes) && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
-		gap := f.applyObserverNote(d)
-		result := f.appliedWithoutVersionBump()
-		result.LateGap = gap
-		return result
+		f.lateGap = f.applyObserverNote(d)
+		return f.appliedWithoutVersionBump()
 	}
 	if !d.Since.IsZero() && f.group.has(feature.ObservedElections) {
 		f.applyObserverInterruption(d)
@@ -268,7 +266,7 @@ const driftAlertThreshold = 3
 // before it.
 func (f *recordApplier) observeGuardedTarget(
 	t *Target, d *journal.Watch, previous *journal.LeaderInfo, previousHolder string,
-) Result {
+) judgement {
 	if f.group.has(feature.GuardedSystems) {
 		t.updateLeaderlessSince(f.component, f.view.time, previous, previousHolder)
 		f.countForcedElection(d, previousHolder)
@@ -344,7 +342,7 @@ func (f *recordApplier) cancelPushesOfErasedEntries() {
 // (rule Adoption).
 func (f *recordApplier) observePublishedEntry(
 	t *Target, d *journal.Watch, previous *journal.LeaderInfo,
-) Result {
+) judgement {
 	c, e := f.component, d.Entry
 	if c.Leader() != nil && equalLeaderAddress(e, c.Leader()) {
 		t.Pushed = c.Intent.Sequence

@@ -42,7 +42,7 @@ func (f *recordApplier) isLockObservation(d *journal.Watch) bool {
 }
 
 // observeLock stores the reported holder of the lock, if it has changed.
-func (f *recordApplier) observeLock(d *journal.Watch) Result {
+func (f *recordApplier) observeLock(d *journal.Watch) judgement {
 	known := f.component.observedLock()
 	if known != nil && known.Observer == d.Target && known.Holder.Equal(d.Entry) {
 		return f.duplicateResult()

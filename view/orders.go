@@ -19,7 +19,7 @@ import (
 // The order doesn't change the leader by itself. It is stored with the
 // component, the decision rules turn it into a yield record that tells the
 // leader to step down, and applying that yield removes the order.
-func (f *recordApplier) applyTransfer(d *journal.Transfer) Result {
+func (f *recordApplier) applyTransfer(d *journal.Transfer) judgement {
 	if why := f.group.transferRejection(f.component, d.To, d.Force, f.view.time); why != "" {
 		f.raisesGroupVersion = f.legacyRulesAcceptTransfer(d)
 		return f.result(Invalid, why)
@@ -143,7 +143,7 @@ func (v *View) extendTransferDeadlines(acted uint64) {
 
 // applyExclude bars a candidate from elections, even one that has not joined
 // yet.
-func (f *recordApplier) applyExclude(d *journal.Exclude) Result {
+func (f *recordApplier) applyExclude(d *journal.Exclude) judgement {
 	k := f.findOrAddCandidate(d.Candidate)
 	k.Excluded = true
 	k.ExcludedUntil = d.Until.UTC()
@@ -160,7 +160,7 @@ func (f *recordApplier) applyExclude(d *journal.Exclude) Result {
 
 // applyInclude ends an exclusion, by an operator's order or because it has
 // expired.
-func (f *recordApplier) applyInclude(d *journal.Include) Result {
+func (f *recordApplier) applyInclude(d *journal.Include) judgement {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -179,7 +179,7 @@ func (f *recordApplier) applyInclude(d *journal.Include) Result {
 }
 
 // applyPause suspends the group's elections and yields.
-func (f *recordApplier) applyPause(d *journal.Pause) Result {
+func (f *recordApplier) applyPause(d *journal.Pause) judgement {
 	f.group.Paused = true
 	f.group.PausedTill = d.Until.UTC()
 	f.group.PausedBy = f.record.Sequence
@@ -189,7 +189,7 @@ func (f *recordApplier) applyPause(d *journal.Pause) Result {
 }
 
 // applyResume ends a pause, by an operator's order or because it has expired.
-func (f *recordApplier) applyResume(d *journal.Resume) Result {
+func (f *recordApplier) applyResume(d *journal.Resume) judgement {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -214,7 +214,7 @@ func (f *recordApplier) applyResume(d *journal.Resume) Result {
 // If the policy comes from a projector's configuration, it stays valid after
 // other changes of the group. Only a newer takeover makes it void. Otherwise a
 // group with frequent changes might never get its policy.
-func (f *recordApplier) applyPolicy(d *journal.Policy) Result {
+func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
 	isFromFile := d.Decision != nil
 	if isFromFile {
 		switch previous := f.group.FromFile; {
@@ -317,7 +317,7 @@ func (f *recordApplier) pushToNewTargets(c *Component) {
 }
 
 // applyYield handles a decision that the leader must yield.
-func (f *recordApplier) applyYield(d *journal.Yield) Result {
+func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 	c := f.component
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
@@ -380,7 +380,7 @@ func (f *recordApplier) countYield() {
 
 // applyHold handles a decision that an unhealthy leader keeps its term (rule
 // YieldBlocked).
-func (f *recordApplier) applyHold(d *journal.Hold) Result {
+func (f *recordApplier) applyHold(d *journal.Hold) judgement {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -405,7 +405,7 @@ func (f *recordApplier) alerts() *[]Alert {
 }
 
 // applyAlert applies a decision to raise an alert.
-func (f *recordApplier) applyAlert(d *journal.Alert) Result {
+func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -445,7 +445,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) Result {
 }
 
 // applyClearAlert applies a decision to end an alert.
-func (f *recordApplier) applyClearAlert(d *journal.Clear) Result {
+func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}

@@ -52,11 +52,12 @@ func (v *View) packClaim(c *Component) {
 	}
 }
 
-// applyOrderlyGrant opens the term of a grant that plainly comes after a revoked
+// applyOrderlyGrant opens the term of a grant that is the first, or plainly comes after a revoked
 // one, and reports whether it has. It is applyClaim for the usual case, without the unpacking.
 func (f *recordApplier) applyOrderlyGrant(d *journal.Grant) bool {
 	c := f.component
-	if c.Term != nil || c.Evidence != nil || !c.Claim.IsOver || d.Follows != "" || c.endedSession(d.Session) != nil {
+	isFirst := c.Epoch == 0 && c.Handover == nil && len(c.Sessions)+len(c.Locks) == 0
+	if c.Term != nil || c.Evidence != nil || (!c.Claim.IsOver && !isFirst) || d.Follows != "" || c.endedSession(d.Session) != nil {
 		return false
 	}
 	n := f.newClaim(d)
@@ -64,7 +65,7 @@ func (f *recordApplier) applyOrderlyGrant(d *journal.Grant) bool {
 	if d.Lock != nil {
 		isNewer = c.Claim.HasLock && len(c.Locks) > 0 && c.Locks[0].Kind == d.Lock.Kind && c.Locks[0].Revision < d.Lock.Revision
 	}
-	if !isNewer || c.LastEndedTerm() == nil {
+	if !isFirst && (!isNewer || c.LastEndedTerm() == nil) {
 		return false
 	}
 	c.recordLockRevision(d.Lock)

@@ -24,7 +24,7 @@ import (
 // 	observation: gap                     unknown
 
 // applyPush handles the result of a write to a target (rule Push).
-func (f *recordApplier) applyPush(d *journal.Push) Result {
+func (f *recordApplier) applyPush(d *journal.Push) judgement {
 	if d.Projector != f.view.projectorEpoch {
 		return f.result(Void, "its projector is not the one that took over last")
 	}
@@ -89,7 +89,7 @@ func (f *recordApplier) applySuccessfulPush(spec *journal.Target, t *Target, d *
 	t.Due = false
 	t.ErasedAt = time.Time{}
 	t.markInSync(f.view.time)
-	if intent.Leader != nil && intent.Before != nil && !f.component.needsPush() {
+	if intent.Leader != nil && intent.Before != nil && (len(f.component.Targets) == 1 || !f.component.needsPush()) {
 		intent.Before = nil // no target shows the old leader info any more
 	}
 }

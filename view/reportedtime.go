@@ -97,7 +97,7 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 		return r
 	case role == journal.RoleProjector, role == journal.RoleOperator && isFromOperator(e):
 		return r
-	case e.Time.Unix() == f.view.time.Unix() && !f.mayHaveWrongClock():
+	case e.Time.Unix() == f.view.time.Unix() && !f.group.index.hadWrongClock:
 		return r // a prompt report changes nothing then
 	}
 
@@ -111,11 +111,6 @@ func (f *recordApplier) dateRecord() (r reportedClock) {
 	}
 	f.occurredAt = f.view.time.Add(-r.clock.delay())
 	return r
-}
-
-func (f *recordApplier) mayHaveWrongClock() bool {
-	c := f.component
-	return f.group.index.hadWrongClock || (c != nil && c.Term != nil && c.Term.notes().Clock != nil)
 }
 
 // earliestReport returns the time before which the current report can't have been made.
@@ -180,9 +175,9 @@ func (f *recordApplier) keepSenderClock(r reportedClock) {
 	if r.candidate == "" {
 		return
 	}
+	f.group.index.hadWrongClock = f.group.index.hadWrongClock || r.clock != nil
 	if k := f.group.Candidates[r.candidate]; k != nil {
 		k.Clock = r.clock
-		f.group.index.hadWrongClock = f.group.index.hadWrongClock || r.clock != nil
 	} else if c := f.component; c != nil && c.Term != nil && c.Term.notes().Clock != r.clock {
 		c.Term.mutableNotes().Clock = r.clock
 	}

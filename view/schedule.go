@@ -62,7 +62,7 @@ func (f *recordApplier) scheduleRejection(d *journal.Schedule) string {
 	return ""
 }
 
-func (f *recordApplier) applySchedule(d *journal.Schedule) Result {
+func (f *recordApplier) applySchedule(d *journal.Schedule) judgement {
 	if why := f.scheduleRejection(d); why != "" {
 		return f.result(Invalid, why)
 	}
@@ -76,7 +76,7 @@ func (f *recordApplier) applySchedule(d *journal.Schedule) Result {
 
 // applyScheduledTransfer applies the projector's transfer. A released client takes it for an
 // operator's, which is never void but may need an approval, and the group's version follows suit.
-func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result Result) {
+func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judgement) {
 	countsForReleased := !f.group.needsApproval(d) && f.legacyRulesAcceptTransfer(d)
 	if why := f.voidReason(d.Decision); why != "" {
 		result = f.result(Void, why)

@@ -46,7 +46,7 @@ func sessionIDSuffix(id string) (suffix uint64) {
 // because the alert NoLeader mentions how it ended.
 func (c *Component) addEndedSession(s Session) {
 	s.idSuffix = sessionIDSuffix(s.ID)
-	c.Sessions = append(c.Sessions, s)
+	c.Sessions = append(withRoom(c.Sessions), s)
 	if len(c.Sessions) <= maxSessions {
 		return
 	}

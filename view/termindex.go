@@ -17,7 +17,8 @@ import (
 type termIndex struct {
 	joinedCandidateCount int                       // number of candidates that have joined
 	componentsByHolder   map[string]*ledComponents // by candidate
-	hadWrongClock        bool                      // a candidate may have a Clock
+	spareList            []*Component              // empty, of the last holder that lost all, for the next new one
+	hadWrongClock        bool                      // a candidate or a term may have a Clock
 
 	// componentsByStoppingLeader has the components that each former leader may
 	// still be working for, as in [Handover.Stopping].
@@ -86,12 +87,13 @@ func (x *termIndex) add(c *Component) {
 	}
 	held := x.componentsByHolder[c.Term.Candidate]
 	if held == nil {
-		held = &ledComponents{candidate: c.Term.Candidate}
+		held, x.spareList = &ledComponents{candidate: c.Term.Candidate, components: x.spareList}, nil
 		x.componentsByHolder[held.candidate] = held
 	}
 
 	c.Term.Candidate = held.candidate // all its terms share one copy of the name
 	x.countYield(c.Term, 1)
+	x.hadWrongClock = x.hadWrongClock || c.Term.notes().Clock != nil
 	c.indexInLedByHolder = int32(len(held.components))
 	held.components = append(held.components, c)
 }
@@ -111,6 +113,7 @@ func (x *termIndex) remove(c *Component) {
 
 	if len(held.components) == 0 {
 		delete(x.componentsByHolder, held.candidate)
+		x.spareList = held.components
 	}
 }
 
@@ -192,27 +195,26 @@ func (g *Group) componentsOf(candidate string) []*Component {
 	if k := g.Candidates[candidate]; k != nil {
 		for _, name := range k.Components {
 			if c := g.Components[name]; c != nil {
-				components = append(components, c)
-				components = append(components, g.componentsSharingCandidates(c)...)
+				components = g.appendSharingCandidates(append(components, c), c)
 			}
 		}
 	}
 	return append(components, g.index.componentsLedBy(candidate)...)
 }
 
-// componentsSharingCandidates returns the components that borrow the candidates
+// appendSharingCandidates appends the components that borrow the candidates
 // of c because nobody has joined for them, such as Flink's jobs. See
 // candidatesFor.
-func (g *Group) componentsSharingCandidates(c *Component) (sharing []*Component) {
+func (g *Group) appendSharingCandidates(sharing []*Component, c *Component) []*Component {
 	if c.Term == nil || !g.has(feature.SharedCandidates) || g.Policy.Election == policy.Managed {
-		return nil
+		return sharing
 	}
 	if len(c.candidates) == 0 && g.haveAllJoined() {
-		return nil
+		return sharing
 	}
 	holder := g.Candidates[c.Term.Candidate]
 	if holder == nil || len(holder.Components) == 0 || holder.Components[0] != c.Name {
-		return nil
+		return sharing
 	}
 
 	for _, other := range g.index.componentsLedBy(c.Term.Candidate) {

@@ -36,7 +36,7 @@ type ruling struct {
 const sessionIsOver = "the session has ended, or was refused"
 
 // applyReportedGrant handles the grant of a service.
-func (f *recordApplier) applyReportedGrant(d *journal.Grant) Result {
+func (f *recordApplier) applyReportedGrant(d *journal.Grant) judgement {
 	if f.applyOrderlyGrant(d) {
 		return f.appliedResult()
 	}
@@ -49,7 +49,7 @@ func (f *recordApplier) applyReportedGrant(d *journal.Grant) Result {
 	return result
 }
 
-func (f *recordApplier) applyClaim(d *journal.Grant) Result {
+func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	c, n := f.component, f.newClaim(d)
 	if !c.Evidence.hasFallen() { // afterwards a late grant may have one of the old revisions
 		c.recordLockRevision(d.Lock)
@@ -209,7 +209,7 @@ func (f *recordApplier) renewClaim(n, earlier *claim) {
 }
 
 // acceptClaim opens the term of a claim.
-func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) Result {
+func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgement {
 	c := f.component
 	ended := c.endedSession(d.Session)
 	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
@@ -242,7 +242,7 @@ func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) Result
 }
 
 // refuseClaim keeps a claim that opens no term, since it still tells about others.
-func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) Result {
+func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) judgement {
 	c := f.component
 	result := f.rejectSession(d, r.refusal)
 	if r.isGuess {
@@ -259,7 +259,7 @@ func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) Result
 }
 
 // rejectSession returns the verdict on a grant that comes too late, and remembers its session.
-func (f *recordApplier) rejectSession(d *journal.Grant, why string) Result {
+func (f *recordApplier) rejectSession(d *journal.Grant, why string) judgement {
 	if c := f.component; c.endedSession(d.Session) == nil {
 		if !c.hasSeenHigherRevision(d.Lock) {
 			f.departFromReleasedRules()

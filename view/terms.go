@@ -29,7 +29,7 @@ import (
 // not with the phase.
 
 // applyGrant handles a grant: it opens a term (rule Grant).
-func (f *recordApplier) applyGrant(d *journal.Grant) Result {
+func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 	c := f.component
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -69,7 +69,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) Result {
 	return f.appliedResult()
 }
 
-func (f *recordApplier) rejectOpenSession() Result {
+func (f *recordApplier) rejectOpenSession() judgement {
 	return f.result(Duplicate, "the session is open already, held by "+f.component.Term.Candidate)
 }
 
@@ -122,7 +122,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 	if f.group.has(feature.Downtime) && f.view.time.Sub(term.Since) > clockTolerance {
 		term.mutableNotes().RecordedAt = f.view.time
 	}
-	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
+	f.affectedComponents = f.group.appendSharingCandidates(f.affectedComponents, c)
 
 	holder := f.group.Candidates[candidate]
 	if holder != nil {
@@ -164,7 +164,7 @@ func (f *recordApplier) recordTermStart() {
 	c := f.component
 	wasFlapping := c.isFlapping(f.group, f.view.time)
 	limit := timestampsToKeep(f.group.Policy.Flapping + 1)
-	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), limit)
+	c.Terms = keepNewest(append(withRoom(c.Terms), timestampOf(c.Term.Since)), limit)
 	if !wasFlapping && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
 			f.group.Policy.Flapping, f.group.Policy.Health.Window))
@@ -249,7 +249,7 @@ func (f *recordApplier) closeTerm() {
 	c.endFailureSeries()
 	f.noteEnd()
 	c.recordEndedTerm(f.record.Sequence)
-	f.affectedComponents = append(f.affectedComponents, f.group.componentsSharingCandidates(c)...)
+	f.affectedComponents = f.group.appendSharingCandidates(f.affectedComponents, c)
 	f.group.setTerm(c, nil)
 	c.Shown = f.record.Sequence
 
@@ -284,7 +284,7 @@ func (k *Candidate) holdDownAfterYield(t *Term, sequence uint64, now time.Time) 
 
 // applyConfirm handles a confirmation: its address becomes the leader info for
 // the targets (rule Confirm).
-func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
+func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	c := f.component
 	if c.Term == nil || c.Term.Session != d.Session {
 		return f.rejectLateConfirm(d)
@@ -331,7 +331,7 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) Result {
 }
 
 // rejectLateConfirm rejects a confirmation for a session that is not open.
-func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) Result {
+func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) judgement {
 	s := f.component.endedSession(d.Session)
 	isKept := f.keepEarlyConfirm(d)
 	if s == nil && isKept {
@@ -345,7 +345,7 @@ func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) Result {
 
 // rejectStaleConfirm rejects a confirmation. If it is not a repeated one, it
 // adds an anomaly.
-func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) Result {
+func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why string) judgement {
 	if newer {
 		f.addAnomaly(&f.component.Anomalies, "late-confirm",
 			fmt.Sprintf("%s confirmed session %s, but %s", d.Candidate, d.Session, why))
@@ -400,10 +400,11 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 		if spec.Observe {
 			continue
 		}
-		if t := c.Targets[spec.Name]; t != nil {
+		t := c.Targets[spec.Name]
+		if t != nil {
 			t.Foreign = false
 		}
-		if t := c.Targets[spec.Name]; spec.Guarded {
+		if spec.Guarded {
 			// Another system writes this target. If it has erased its entry, a
 			// withdrawal makes the two agree again.
 			if info == nil && t != nil && !t.ErasedAt.IsZero() {
@@ -413,7 +414,10 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 			}
 			continue
 		}
-		if t := c.target(spec); t != nil {
+		if t == nil {
+			t = c.target(spec)
+		}
+		if t != nil {
 			t.markPending(f.view.time)
 			t.Attempts = 0
 		}
@@ -421,7 +425,7 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 }
 
 // applyReadiness records whether the leader is able to serve requests.
-func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
+func (f *recordApplier) applyReadiness(d *journal.Ready) judgement {
 	result := f.requireOpenSession(d.Session)
 	if result.Verdict == Applied {
 		f.component.Term.Ready = strconv.FormatBool(d.Ready)
@@ -433,7 +437,7 @@ func (f *recordApplier) applyReadiness(d *journal.Ready) Result {
 
 // requireOpenSession returns the verdict on an event that only the current
 // leader may send.
-func (f *recordApplier) requireOpenSession(session string) Result {
+func (f *recordApplier) requireOpenSession(session string) judgement {
 	if f.component.Term != nil && f.component.Term.Session == session {
 		return f.appliedWithoutVersionBump()
 	}
@@ -445,7 +449,7 @@ func (f *recordApplier) requireOpenSession(session string) Result {
 
 // applyRelease handles a release: the leader has stopped its work
 // (rule Release).
-func (f *recordApplier) applyRelease(d *journal.Release) Result {
+func (f *recordApplier) applyRelease(d *journal.Release) judgement {
 	result := f.requireOpenSession(d.Session)
 	f.component.markOver(d.Session)
 	if result.Verdict != Applied {
@@ -480,7 +484,7 @@ func (t *Term) markReleased(sequence uint64) {
 }
 
 // applyRevoke handles a revoke: it ends the open term (rule Revoke).
-func (f *recordApplier) applyRevoke(d *journal.Revoke) Result {
+func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 	c := f.component
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -607,7 +611,7 @@ func (c *Component) endOverlap(session string) {
 
 // applyWithdraw handles a withdrawal: the targets must show no leader (rule
 // Withdraw).
-func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
+func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
 	}
@@ -640,6 +644,14 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) Result {
 // timestampsToKeep returns the number of timestamps to keep for a rule that
 // looks at the given number of them.
 func timestampsToKeep(needed int) int { return min(max(needed, minTimestamps), maxTimestamps) }
+
+// withRoom lets a list that outgrows its first element skip the small sizes. Many components never need that.
+func withRoom[T any](list []T) []T {
+	if len(list) == 1 && cap(list) == 1 {
+		return append(make([]T, 0, 4), list[0])
+	}
+	return list
+}
 
 // keepNewest removes the oldest elements of a list, in place, until it has n.
 func keepNewest[T any](list []T, n int) []T {

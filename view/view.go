@@ -171,19 +171,21 @@ func (v *View) applyEvent(r *journal.Record, result *Result) {
 
 func (v *View) applyToGroup(r *journal.Record, result *Result) {
 	f := v.newRecordApplier(r)
+	var j judgement
 	switch {
 	case f.group.has(feature.TermOrder) && f.isRelayed():
-		*result = f.result(Duplicate, "it repeats a decision for clients of 0.2.0 and older")
+		j = f.result(Duplicate, "it repeats a decision for clients of 0.2.0 and older")
 	case v.isRepeatedEvent(f):
-		*result = f.result(Duplicate, "the same event of the same source came before")
+		j = f.result(Duplicate, "the same event of the same source came before")
 	default:
 		clock := f.dateRecord()
-		if *result = v.dispatch(f); result.Verdict == Applied {
+		if j = v.dispatch(f); j.Verdict == Applied {
 			f.keepSenderClock(clock)
-		} else if result.Verdict == Stale || result.Verdict == UnknownSession {
+		} else if j.Verdict == Stale || j.Verdict == UnknownSession {
 			result.LateTerm = f.noteLateReport()
 		}
 	}
+	result.Verdict, result.Reason, result.Group, result.Component, result.LateGap = j.Verdict, j.Reason, f.group, f.component, f.lateGap
 	if f.group.Released != nil {
 		// What makes a decision void for a released client must do so here, or it would not be made again.
 		hasCountedThere := v.foldAsReleased(f.group, r)
@@ -226,6 +228,7 @@ type recordApplier struct {
 
 	occurredAt time.Time // time of the change that the record reports
 	seen       uint64    // that of a decision in a batch, if the decision counts
+	lateGap    *LateGap  // see [Result.LateGap]
 
 	createdComponent   bool // the record is the first one about the component
 	raisesGroupVersion bool // the record changed the input of the group's decisions
@@ -285,7 +288,7 @@ func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
 }
 
 // dispatch calls the method for the kind of the event.
-func (v *View) dispatch(f *recordApplier) Result {
+func (v *View) dispatch(f *recordApplier) judgement {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Grant:
 		return f.applyGrant(d)
@@ -321,7 +324,7 @@ func (v *View) dispatch(f *recordApplier) Result {
 }
 
 // dispatchOrder calls the method for an operator's order.
-func (f *recordApplier) dispatchOrder() Result {
+func (f *recordApplier) dispatchOrder() judgement {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Transfer:
 		if d.Decision != nil {
@@ -349,7 +352,7 @@ func (f *recordApplier) dispatchOrder() Result {
 }
 
 // dispatchDecision calls the method for a projector's decision.
-func (f *recordApplier) dispatchDecision() Result {
+func (f *recordApplier) dispatchDecision() judgement {
 	switch d := f.record.Event.Data.(type) {
 	case *journal.Yield:
 		return f.applyYield(d)
@@ -367,9 +370,15 @@ func (f *recordApplier) dispatchDecision() Result {
 	return f.result(Invalid, "the view has no rule for a "+f.record.Event.Data.Kind())
 }
 
+// judgement is the part of a [Result] that the rules pass up. Unlike that, it fits into registers.
+type judgement struct {
+	Verdict Verdict
+	Reason  string
+}
+
 // appliedResult returns the result of a record that has changed something on
 // which decisions depend.
-func (f *recordApplier) appliedResult() Result {
+func (f *recordApplier) appliedResult() judgement {
 	f.raisesGroupVersion = true
 	return f.result(Applied, "")
 }
@@ -377,14 +386,14 @@ func (f *recordApplier) appliedResult() Result {
 // appliedWithoutVersionBump returns the result of a record that had an effect,
 // but has changed nothing on which decisions depend. The group's version stays
 // the same.
-func (f *recordApplier) appliedWithoutVersionBump() Result { return f.result(Applied, "") }
+func (f *recordApplier) appliedWithoutVersionBump() judgement { return f.result(Applied, "") }
 
 // duplicateResult returns the result of a record that only repeats the current
 // state. That verdict needs no reason.
-func (f *recordApplier) duplicateResult() Result { return f.result(Duplicate, "") }
+func (f *recordApplier) duplicateResult() judgement { return f.result(Duplicate, "") }
 
-func (f *recordApplier) result(v Verdict, reason string) Result {
-	return Result{Verdict: v, Reason: reason, Group: f.group, Component: f.component}
+func (*recordApplier) result(v Verdict, reason string) judgement {
+	return judgement{Verdict: v, Reason: reason}
 }
 
 // voidReason returns the reason why a decision must be ignored, or "" if it is
