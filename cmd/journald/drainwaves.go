@@ -23,7 +23,7 @@ type waveMove struct {
 }
 
 // moveInWaves returns the components that need a closer look, such as those whose
-// leader is stopping already. A wave is twice as large as the last if that
+// leader is stopping already. A wave is four times as large as the last if that
 // went well, so a broken successor gets one component at a time.
 func (d *drainCommand) moveInWaves(ctx context.Context, g *api.GroupRow) (left []api.ComponentRow, err error) {
 	var s standing.Candidate
@@ -48,7 +48,7 @@ func (d *drainCommand) moveInWaves(ctx context.Context, g *api.GroupRow) (left [
 		}
 		moving.Wait()
 
-		size = min(2*size, largest)
+		size = min(4*size, largest)
 		for i, m := range wave {
 			switch {
 			case m.step.Kind == "" && m.err != nil:

@@ -38,7 +38,7 @@ func (s *Service) Order(ctx context.Context, batch *Batch, wait Wait) (*api.Orde
 // dryRun returns the effect that an order would have, after all records that
 // were acknowledged before the request.
 func (s *Service) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, error) {
-	if err := s.AwaitJournalEnd(ctx); err != nil {
+	if err := s.awaitEnd(ctx, s.sharedEnd); err != nil {
 		return nil, err
 	}
 
@@ -81,10 +81,17 @@ func (s *Service) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, er
 }
 
 // AwaitJournalEnd waits until the view has all records that are stored now.
-func (s *Service) AwaitJournalEnd(ctx context.Context) error {
+func (s *Service) AwaitJournalEnd(ctx context.Context) error { return s.awaitEnd(ctx, s.opts.Log.Last) }
+
+// sharedEnd is for orders only, since a lost request delays all that wait behind it.
+func (s *Service) sharedEnd(ctx context.Context) (uint64, error) {
+	return s.end.get(ctx, s.opts.Log.Last)
+}
+
+func (s *Service) awaitEnd(ctx context.Context, readEnd func(context.Context) (uint64, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
-	last, err := s.opts.Log.Last(ctx)
+	last, err := readEnd(ctx)
 	if err == nil {
 		err = s.opts.Projector.Wait(ctx, last)
 	}

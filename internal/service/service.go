@@ -67,6 +67,7 @@ type Service struct {
 	streamsCtx context.Context // ends when the service stops
 	paced      *pacedJournal   // for reads on behalf of a sender
 
+	end          journalEnd
 	sizeSampler  *journalSizeSampler
 	viewAge      *viewAgeTracker
 	appendOutage atomic.Pointer[appendOutage] // see currentAppendOutage
