@@ -246,3 +246,15 @@ func TestLateReportsDoNotInsistAgainstARefusedSuccessor(t *testing.T) {
 	require.Equal(t, view.Stale, grant(2, 10, 40))
 	require.Equal(t, view.Stale, grant(2, 20, 60))
 }
+
+func TestRepeatedGrantOfAnObserverUndoesNoFall(t *testing.T) {
+	f := newTestJournal(t)
+	observed := &journal.Grant{Candidate: "old", Session: "old", Lock: &journal.Lock{Kind: "lease", Revision: 9}}
+	f.append("g", "web", "observer/kubernetes", observed)
+	for range 3 {
+		f.now = f.now.Add(time.Minute)
+		f.publish("web", &journal.Grant{Candidate: "new", Session: "new", Lock: &journal.Lock{Kind: "lease", Revision: 2}})
+	}
+	require.Equal(t, view.Stale, f.append("g", "web", "observer/kubernetes", observed).Verdict)
+	require.EqualValues(t, 2, f.component("web").Locks[0].Revision)
+}

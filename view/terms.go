@@ -53,7 +53,9 @@ func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 
 	// journald and its observers know the view, so their grants count in the order of
 	// arrival. The lock's revision is remembered even if the grant is rejected.
-	c.recordLockRevision(d.Lock)
+	if !c.Evidence.hasFallen() || c.endedSession(d.Session) == nil { // else it may be one of the old revisions
+		c.recordLockRevision(d.Lock)
+	}
 	switch {
 	case !observed && f.namesObservedHolder(d):
 	case c.Term != nil && c.Term.Session == d.Session:

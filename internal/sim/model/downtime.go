@@ -11,12 +11,13 @@ import (
 
 // loss tells how a component has lost its leader. It holds until the next one works.
 type loss struct {
-	isOrderly   bool      // the holder has let go by itself
-	isLapse     bool      // the journal shows that its lease has expired
-	isFailure   bool      // it has reported a failure
-	isLost      bool      // it has reported that its lease is lost
-	isCleared   bool      // it had not joined, and onRevoke has removed its address after such a loss
-	neededSince time.Time // when the first candidate joined after an orderly end
+	isOrderly    bool      // the holder has let go by itself
+	isLapse      bool      // the journal shows that its lease has expired
+	isUnmeasured bool      // and its last renewal is not known
+	isFailure    bool      // it has reported a failure
+	isLost       bool      // it has reported that its lease is lost
+	isCleared    bool      // it had not joined, and onRevoke has removed its address after such a loss
+	neededSince  time.Time // when the first candidate joined after an orderly end
 }
 
 // updateLeaderless maintains the time since which the journal shows no working leader, although one is needed.
@@ -63,7 +64,7 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 				m.strike(t)
 			}
 		}
-	case c.loss.isFailure, c.loss.isLost && t.released, t.hasLapsed && t.released && !m.candidate(t.Candidate).hasLeft:
+	case c.loss.isFailure, c.loss.isUnmeasured, c.loss.isLost && t.released, t.hasLapsed && t.released && !m.candidate(t.Candidate).hasLeft:
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
 		c.loss.isOrderly, c.loss.isLapse = true, false
