@@ -59,7 +59,7 @@ func (w *cluster) run(name string, bucket projector.Heartbeats) *running {
 func (w *cluster) start(name string, bucket projector.Heartbeats) *running {
 	w.t.Helper()
 	p, err := projector.New(projector.Config{
-		Instance: name, Log: w.log, Lease: w.log.NewLease(500 * time.Millisecond), Alive: bucket,
+		Instance: name, Log: w.log, Lease: w.log.NewLease(5 * time.Second), Alive: bucket,
 		Positions: observer.NewPositions(w.log.JetStream(), 1),
 		Logger:    slog.New(slog.NewTextHandler(w.t.Output(), nil)),
 		Settings: projector.Settings{Groups: map[string]projector.Group{
@@ -291,7 +291,7 @@ func TestCrashWhileNoInstanceRuns(t *testing.T) {
 	stopped := time.Now()
 	require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive")) // as with its servers
 
-	other := w.log.NewLease(500 * time.Millisecond)
+	other := w.log.NewLease(5 * time.Second)
 	_, err := other.Acquire(t.Context())
 	require.NoError(t, err)
 	second := w.start("p2", w.bucket)

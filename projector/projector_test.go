@@ -92,7 +92,7 @@ func startLogging(t *testing.T, l *stream.Log, name string, targets map[string]p
 		specs = append(specs, journal.Target{Name: target, Kind: "memory"})
 	}
 	p, err := projector.New(projector.Config{
-		Instance: name, Log: l, Lease: l.NewLease(500 * time.Millisecond), Logger: logger,
+		Instance: name, Log: l, Lease: l.NewLease(5 * time.Second), Logger: logger,
 		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
 			"g": {Policy: policy.Default(), Targets: specs},
 		}},
@@ -405,7 +405,7 @@ func TestFoldFromSnapshot(t *testing.T) {
 	at := begin.Sequence()
 
 	second, err := projector.New(projector.Config{
-		Instance: "p2", Log: l, Lease: l.NewLease(500 * time.Millisecond), Logger: slog.New(slog.DiscardHandler), View: begin,
+		Instance: "p2", Log: l, Lease: l.NewLease(5 * time.Second), Logger: slog.New(slog.DiscardHandler), View: begin,
 		Settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
 			"g": {Policy: policy.Default(), Targets: []journal.Target{{Name: "m", Kind: "memory"}}},
 		}},
@@ -456,7 +456,7 @@ func TestStatusReportsFailedTakeover(t *testing.T) {
 	l := openLog(t)
 	f := &fullLog{Log: l}
 	p, err := projector.New(projector.Config{
-		Instance: "journald-0", Log: f, Lease: l.NewLease(500 * time.Millisecond), Logger: slog.New(slog.DiscardHandler),
+		Instance: "journald-0", Log: f, Lease: l.NewLease(5 * time.Second), Logger: slog.New(slog.DiscardHandler),
 		Connect: func(string, journal.Target) (projector.Target, error) { return newTarget(), nil },
 	})
 	require.NoError(t, err)

@@ -22,7 +22,7 @@ func TestNewRulesWaitForAllInstances(t *testing.T) {
 	var common atomic.Int32
 	common.Store(2)
 	p, err := projector.New(projector.Config{
-		Instance: "new", Log: l, Lease: l.NewLease(500 * time.Millisecond), Logger: slog.New(slog.DiscardHandler),
+		Instance: "new", Log: l, Lease: l.NewLease(5 * time.Second), Logger: slog.New(slog.DiscardHandler),
 		Connect:     func(string, journal.Target) (projector.Target, error) { return nil, errors.New("no targets") },
 		CommonRules: func() int { return int(common.Load()) },
 	})
