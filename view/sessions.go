@@ -46,7 +46,10 @@ func sessionIDSuffix(id string) (suffix uint64) {
 // because the alert NoLeader mentions how it ended.
 func (c *Component) addEndedSession(s Session) {
 	s.idSuffix = sessionIDSuffix(s.ID)
-	c.Sessions = append(withRoom(c.Sessions), s)
+	if len(c.Sessions) == 1 { // many components never get a second one, and the others get more
+		c.Sessions = slices.Grow(c.Sessions, 3)
+	}
+	c.Sessions = append(c.Sessions, s)
 	if len(c.Sessions) <= maxSessions {
 		return
 	}

@@ -166,7 +166,7 @@ func (f *recordApplier) recordTermStart() {
 	c := f.component
 	wasFlapping := c.isFlapping(f.group, f.view.time)
 	limit := timestampsToKeep(f.group.Policy.Flapping + 1)
-	c.Terms = keepNewest(append(withRoom(c.Terms), timestampOf(c.Term.Since)), limit)
+	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), limit)
 	if !wasFlapping && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
 			f.group.Policy.Flapping, f.group.Policy.Health.Window))
@@ -646,14 +646,6 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 // timestampsToKeep returns the number of timestamps to keep for a rule that
 // looks at the given number of them.
 func timestampsToKeep(needed int) int { return min(max(needed, minTimestamps), maxTimestamps) }
-
-// withRoom lets a list that outgrows its first element skip the small sizes. Many components never need that.
-func withRoom[T any](list []T) []T {
-	if len(list) == 1 && cap(list) == 1 {
-		return append(make([]T, 0, 4), list[0])
-	}
-	return list
-}
 
 // keepNewest removes the oldest elements of a list, in place, until it has n.
 func keepNewest[T any](list []T, n int) []T {
