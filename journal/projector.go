@@ -34,7 +34,7 @@ type Takeover struct {
 
 // Origin lets a copy of a journal find out whether its original still runs.
 type Origin struct {
-	Journal   string     `json:"journal"` // its id
+	Journal   string     `json:"journal"` // its id and generation
 	Locations []Location `json:"locations"`
 	unknownMembers
 }

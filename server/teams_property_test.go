@@ -104,7 +104,7 @@ func startWorld(t *testing.T) *teamWorld {
 			size:     func(context.Context) (server.JournalSize, error) { return server.JournalSize{MaxBytes: 1 << 30}, nil },
 		}),
 		// times, generated ids, hashes, durations, the sequence of the bucket, and numbers from 1000 on
-		volatile: regexp.MustCompile(`"(\w+Seconds|availability)":[\d.e-]+|` +
+		volatile: regexp.MustCompile(`"(\w+Seconds|availability)":[\d.e-]+|"journal":"[0-9a-f.]+"|` +
 			`\d{4}-\d\d-\d\d[T ][\d:.]+Z|[0-9a-f-]{32,}|\b(\d+m)?[\d.]+[mµn]?s\b|,"revision":\d+,?|\d{4,}`),
 	}
 	// Then sequences are the only large numbers, beside the revisions of heartbeats.

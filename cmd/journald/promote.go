@@ -27,7 +27,8 @@ func (p *process) newPromote() *cobra.Command {
 			"becomes active, and the journal owns the archive of the configuration. Objects that\n" +
 			"another journal has written there are set aside, and none is deleted.\n\n" +
 			"Run it on the machine of one instance, with that instance's configuration. If the\n" +
-			"instance is stopped, the promotion takes effect at its next start.\n\n" +
+			"instance is stopped, the promotion takes effect at its next start. For a copy, the\n" +
+			"command first waits until the leases of the original have expired.\n\n" +
 			"The command refuses while the other journal runs, and if that has served from this\n" +
 			"archive, because its epochs would be assigned again.",
 		Example: "  journald promote --config journald.yaml",
@@ -71,7 +72,7 @@ func (p *process) promote(ctx context.Context, c *config.Config, force bool) err
 	}
 	for start := time.Now(); time.Since(start) < promotionWait && sleep.For(ctx, promotionWait/50); {
 		if !datadir.IsPromotionRequested(c.Data) {
-			fmt.Fprintln(p.err, "Promoted: this journal is active, and owns its archive.")
+			fmt.Fprintln(p.err, "Promoted: this journal is active, and owns its archive if it has one.")
 			return nil
 		}
 	}

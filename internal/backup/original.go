@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,9 +25,13 @@ const probeDialTimeout, probeTimeout = time.Second, 3 * time.Second
 // maxLocations limits the requests that one record can cause.
 const maxLocations = 8
 
+// restoredTakeoverKey is in the stream's metadata from a restore until the journal is first active. Its value
+// is the sequence of the restore's takeover, which is only in the archive, and has the origin of the backup.
+const restoredTakeoverKey = "journald-restored-takeover"
+
 // Origin returns the origin for the takeovers of an instance whose HTTP API has these URLs.
 func (o *Owner) Origin(urls []string) journal.Origin {
-	origin := journal.Origin{Journal: o.identity().ID()}
+	origin := journal.Origin{Journal: string(o.identity())}
 	for _, address := range append([]string{o.Location}, urls...) {
 		if address != "" && len(origin.Locations) < maxLocations {
 			origin.Locations = append(origin.Locations, journal.Location{Address: address})
@@ -49,18 +54,23 @@ func (o *Owner) newestOrigin(ctx context.Context) journal.Origin {
 	defer cancel()
 	var records []journal.Record
 	sequence, err := o.Log.LastOn(ctx, journal.Subject("_", "", "takeover"))
+	if err == nil && sequence == 0 {
+		var text string
+		text, err = identity.Lookup(ctx, o.Log.JetStream(), restoredTakeoverKey)
+		sequence, _ = strconv.ParseUint(text, 10, 64) // 0 without one
+	}
 	if sequence != 0 {
 		records, err = o.Log.Read(ctx, sequence, 1)
 	}
 	if err != nil {
 		o.Logger.WarnContext(ctx, noOrigin, "error", err)
 	}
-	return originIn(records)
+	return originAfter(journal.Origin{}, records)
 }
 
 const noOrigin = "the newest takeover can't be read, so only the archive shows whether this journal runs elsewhere"
 
-func originIn(records []journal.Record) (origin journal.Origin) {
+func originAfter(origin journal.Origin, records []journal.Record) journal.Origin {
 	for i := range records {
 		if takeover, ok := records[i].Event.Data.(*journal.Takeover); ok {
 			origin = takeover.Origin
@@ -73,16 +83,17 @@ func originIn(records []journal.Record) (origin journal.Origin) {
 func (open Opener) findOriginal(ctx context.Context, origin journal.Origin, archives ...string) *segment.Mark {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	id := identity.Parse(origin.Journal).ID()
 	locations := origin.Locations[:min(len(origin.Locations), maxLocations)]
 	answers := make(chan *segment.Mark, len(locations)+1)
 	go func() { answers <- open.FindLiving(ctx, archives...) }()
 	for _, l := range locations {
 		if isURL(l.Address) {
-			l.Address += "#" + origin.Journal
+			l.Address += "#" + id
 		}
 		go func() {
 			m := open.FindLiving(ctx, l.Address)
-			if m != nil && m.Journal.ID() != origin.Journal { // on this machine the path is another journal's
+			if m != nil && m.Journal.ID() != id { // on this machine the path is another journal's
 				m = nil
 			}
 			answers <- m

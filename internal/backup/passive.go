@@ -72,7 +72,9 @@ func (o *Owner) admit(ctx context.Context, waitFor func(string)) error {
 		if errors.Is(verdict, errForeign) {
 			archives = nil
 		}
-		waitFor("a sign of life from elsewhere, since this data directory may be a copy")
+		const reason = "a sign of life from elsewhere, since this data directory may be a copy"
+		waitFor(reason)
+		defer time.AfterFunc(2*probeDialTimeout, func() { o.Logger.InfoContext(ctx, "waiting", "for", reason) }).Stop()
 		if m := o.Open.findOriginal(ctx, o.newestOrigin(ctx), archives...); m != nil && !o.hasActiveInstance(ctx) {
 			original = m.Location
 		}
@@ -114,8 +116,10 @@ func (o *Owner) hasActiveInstance(ctx context.Context) bool {
 }
 
 func (o *Owner) beOriginal(ctx context.Context) error {
-	if err := identity.Store(ctx, o.Log.JetStream(), copyOfKey, ""); err != nil {
-		return err
+	for _, key := range []string{copyOfKey, restoredTakeoverKey} {
+		if err := identity.Store(ctx, o.Log.JetStream(), key, ""); err != nil {
+			return err
+		}
 	}
 	o.noteRun(ctx, datadir.LastRun{Place: datadir.Place(o.DataDir, o.identity()), Archive: o.Location})
 	o.isAdmitted = true

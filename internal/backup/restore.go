@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"strconv"
 	"strings"
 	"time"
 
@@ -114,7 +116,13 @@ func (r *Restore) Prepare(ctx context.Context) (_ identity.Journal, err error) {
 			return "", fmt.Errorf("%w: %w", journal.ErrArchive, err)
 		}
 	}
-	return m.Journal.Restored(), nil
+	if m.Journal == "" && r.Source != nil && !r.IsDrill {
+		err = r.Source.Each(ctx, 1, func(batch []journal.Record) error {
+			r.origin = originAfter(r.origin, batch)
+			return nil
+		})
+	}
+	return cmp.Or(m.Journal, identity.Parse(r.origin.Journal)).Restored(), err
 }
 
 func stillAlive(m *segment.Mark) error {
@@ -186,6 +194,9 @@ func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.
 	snapshot, content, err := archive.Pack(v, &records[len(records)-1])
 	if err == nil {
 		err = r.Archive.PutSnapshot(ctx, snapshot, r.identity().Stamp(content))
+	}
+	if epoch, _ := v.Projector(); err == nil {
+		err = identity.Store(ctx, r.Log.JetStream(), restoredTakeoverKey, strconv.FormatUint(epoch, 10))
 	}
 	if err != nil {
 		return 0, err
@@ -282,7 +293,7 @@ func (r *Restore) copySource(ctx context.Context, w *segment.Writer) error {
 	err := r.Source.Each(ctx, 1, func(batch []journal.Record) error {
 		for i := range batch {
 			if batch[i].Redacted != nil {
-				return errors.New("a file that was exported with --redact can't be restored")
+				return errors.New("a file that was exported with --redact can't be restored; export it without")
 			}
 			if batch[i].Sequence <= archived {
 				common = batch[i]
@@ -341,7 +352,7 @@ func (r *Restore) awaitLeases(ctx context.Context, v *view.View) error {
 	}
 	epoch, _ := v.Projector()
 	err = r.Archive.Each(ctx, max(epoch, 1), max(epoch, 1), nil, func(batch []journal.Record) error {
-		r.origin = originIn(batch)
+		r.origin = originAfter(r.origin, batch)
 		return nil
 	})
 	if err != nil {

@@ -128,10 +128,15 @@ func TestCopyFromAnExportIsPassive(t *testing.T) {
 				other.useDirectory("archive")
 				other.more = withRetention + other.more
 			}
+			s.stop(syscall.SIGTERM, s.members...) // so only the copy's start can find it
 			other.run(command, s.path("backup.jsonl"), "--config", other.file())
+			s.start()
+			s.publish(1)
+			s.awaitOutput("2 compared, no difference", "diff")
 			other.launch("serve", other.members...)
 			other.awaitOutput("g/c", "get", "leaders")
 			other.fails("passive copy", "check")
+			require.Equal(t, command == "restore", other.identity(other.members[0]).ID == s.identity(s.members[0]).ID)
 			other.fails("is alive", "promote", "--config", other.file())
 			s.publish(1)
 			s.awaitOutput("2 compared, no difference", "diff")
