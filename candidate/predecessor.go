@@ -45,13 +45,13 @@ func (c *candidate) holdTrace() (done func()) {
 			c.logger.Info("a restart after a crash will have to wait for the lease", "error", err)
 		}
 	}
-	return func() {
+	return sync.OnceFunc(func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.terms--; t.terms == 0 {
 			t.erase()
 		}
-	}
+	})
 }
 
 // watchPredecessors seeks proof against each earlier process for as long as it has terms. The standing

@@ -95,7 +95,8 @@ func (c *candidate) newTermRun(ctx context.Context, component, session string, e
 // runManaged runs a term of a managed election from beginning to end: it waits
 // for the lease, runs the work, and releases the term.
 func (t *termRun) runManaged() {
-	defer t.candidate.holdTrace()()
+	dropTrace := t.candidate.holdTrace()
+	defer dropTrace()
 	err := t.confirmAndWork()
 	leaseLost := t.candidate.lease.removeTerm(t.term)
 
@@ -104,6 +105,9 @@ func (t *termRun) runManaged() {
 	cause := context.Cause(t.term.ctx)
 	t.stopWork(nil)
 	close(t.workDone)
+	if errors.Is(cause, ErrLeaseLost) {
+		dropTrace() // the release may take long, and a witness would date the stop by a crash in that time
+	}
 
 	// At shutdown, the candidate's leave event closes its terms. It knows of no earlier failure.
 	released := (cause != nil || err == nil) && t.candidate.leavesAtOnce()

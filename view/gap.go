@@ -263,8 +263,10 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 // its cause, or has never worked, so that the gap is still that of the one before.
 func (f *recordApplier) isVacancyKnown(d *journal.Revoke) bool {
 	c := f.component
-	if t := c.Term; t.HasLapsed() && t.Released && f.group.HolderLeft(t) == 0 && f.group.has(feature.Failures) {
-		return true // a release after the lapse makes that no orderly end
+	if t := c.Term; t.HasLapsed() && t.Released && f.group.has(feature.Failures) {
+		if s := c.handoverState().Failures; f.group.HolderLeft(t) == 0 || (s != nil && s.Epoch == t.Epoch) {
+			return true // neither a release nor the report of a crash makes a lapse an orderly end
+		}
 	}
 	return (c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero()) || (f.hasReportedLoss() && d.End != journal.EndDeleted)
 }

@@ -162,6 +162,23 @@ func TestOverdueLockIsUnknownWhileTheServerStalls(t *testing.T) {
 		s.requireState("leases/lock", "vacant: lapsed")
 		s.requireGapSince("leases/lock", renewed)
 	})
+	play(t, "a renewal has waited", func(s scene) {
+		s.start()
+		acquired := time.Now()
+		for range 5 {
+			s.wait(2 * time.Second)
+			s.write("lock", heldBy("a", acquired, time.Now()))
+		}
+		s.wait(time.Second)
+		s.setNetwork(frozen)
+		s.wait(7 * time.Second)
+		s.write("lock", heldBy("a", acquired, time.Now()))
+		s.wait(11 * time.Second)
+		s.setNetwork(connected)
+		s.wait(time.Second)
+		s.requireState("leases/lock", "a leads")
+		require.Contains(s, periods(s.T, s.j), "unobserved 10s")
+	})
 }
 
 func TestImpossibleTimeIsUnknown(t *testing.T) {

@@ -262,6 +262,8 @@ func (t *lockTracker) applyVersion(
 	released := c.takeProof(l, o, next, written)
 	defer t.noteVersion(l, next, written, c.at, released)()
 	defer t.noteBreak(l, l.breakBefore(next, written, how))
+	// This renewal may have waited in a stalled store, while its holder gave up.
+	mayHaveWaited := isRenewal && arrived.Sub(l.renewalArrivedAt) > l.record.Duration && arrived.Sub(written) > verifyWithin
 	l.storeRenewal(next, written, d)
 	if l.flinkCluster != "" {
 		l.updateFlinkEntries(o)
@@ -281,7 +283,7 @@ func (t *lockTracker) applyVersion(
 		t.reportLeaderChanges(l, c)
 	}
 	if l.isUnknown && !l.hasExpired(arrived) {
-		t.markKnown(l, true)
+		t.markKnown(l, !mayHaveWaited)
 	}
 }
 

@@ -64,7 +64,8 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 				m.strike(t)
 			}
 		}
-	case c.loss.isFailure, c.loss.isUnmeasured, c.loss.isLost && t.released, t.hasLapsed && t.released && !m.candidate(t.Candidate).hasLeft:
+	case c.loss.isFailure, c.loss.isUnmeasured, c.loss.isLost && t.released,
+		t.hasLapsed && t.released && (!m.candidate(t.Candidate).hasLeft || c.hasFailed(t)):
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
 		c.loss.isOrderly, c.loss.isLapse = true, false
