@@ -436,3 +436,34 @@ func TestManagedCandidateInAnExternalGroup(t *testing.T) {
 		require.Contains(t, log.String(), "set election: managed in the group's policy")
 	})
 }
+
+// noLeaveClient stores heartbeats, but no leave, as when only the journal's stream has lost its leader.
+type noLeaveClient struct {
+	client.Client
+	renewals atomic.Int64
+}
+
+func (c *noLeaveClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
+	if _, isLeave := events[0].Data.(*journal.Leave); isLeave {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return c.Client.Append(ctx, events...)
+}
+
+func (c *noLeaveClient) Renew(ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64) (uint64, error) {
+	c.renewals.Add(1)
+	return c.Client.Renew(ctx, key, heartbeat, revision)
+}
+
+func TestHeartbeatsEndWithTheWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim, c := newSimulation(t, managedPolicy()), &noLeaveClient{}
+		a := startService(t, sim, "a", func(cfg *Config, _ *Callbacks) { c.Client, cfg.Client = cfg.Client, c })
+		sim.waitFor(t, "a leads", isLedBy("a"))
+		advance(2 * time.Second)
+		before := c.renewals.Load()
+		a.stop()
+		require.Equal(t, before, c.renewals.Load())
+	})
+}

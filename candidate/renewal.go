@@ -40,7 +40,10 @@ type renewalResult struct {
 // another process with the same name has taken the key. Only one renewal is in
 // progress at a time. It runs on its own goroutine, so that the loop can stop
 // the leader's work on time even if the request hangs.
-func (l *lease) renewLoop(ctx context.Context) error {
+//
+// It also returns once workDone is closed, because journald dates the end of the
+// work by the last heartbeat if the leave does not arrive.
+func (l *lease) renewLoop(ctx context.Context, workDone <-chan struct{}) error {
 	select {
 	case <-l.settingsChanged: // wait for the first policy
 	case <-ctx.Done():
@@ -95,6 +98,8 @@ func (l *lease) renewLoop(ctx context.Context) error {
 				renewTimer.Reset(l.timeToRenewalOfNewHolder())
 			}
 
+		case <-workDone:
+			return nil
 		case <-ctx.Done():
 			return nil
 		}

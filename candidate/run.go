@@ -141,7 +141,7 @@ func (c *candidate) noteJournalContact(responded bool) {
 // run starts the background tasks, runs the event loop until ctx ends or a task
 // fails, and then shuts the candidate down.
 func (c *candidate) run(ctx context.Context) error {
-	c.startTask(func() error { return c.lease.renewLoop(c.ctx) })
+	c.startTask(func() error { return c.lease.renewLoop(c.ctx, c.allWorkDone) })
 	c.startTask(c.followJournalState)
 	c.tasks.Go(func() { c.health.run(c.ctx) })
 	c.join()
@@ -256,13 +256,21 @@ func (c *candidate) join() {
 // restart delays the next work. The delay counts from the end of the last, so that a later term does not lie idle.
 type restart struct{ delay, since time.Duration }
 
+// backOff delays the component's next work if this one has returned by itself, that is without a cause.
+func (c *candidate) backOff(t *termRun, cause error) {
+	var delay time.Duration
+	if cause == nil {
+		delay = nextRestartDelay(c.restarts[t.term.Component].delay, t.workDuration)
+	}
+	c.restarts[t.term.Component] = restart{delay: delay, since: c.cfg.clock()}
+}
+
 // termReleased tells finishTerm that the end of the term needs no further
 // report, so the candidate does not have to join again.
 const termReleased = true
 
 // finishTerm marks a term as ended. cause is the reason why its work was
-// stopped, or nil if the work returned by itself. In that case the component's
-// next work is delayed, to avoid a crash loop.
+// stopped, or nil if the work returned by itself.
 //
 // If released is false, the journal doesn't know yet that the work has stopped.
 // The candidate then joins again, which tells the journal that it can be
@@ -272,12 +280,6 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 	if !released || errors.Is(cause, ErrLeaseLost) {
 		c.rejoinNeeded = true
 	}
-
-	var delay time.Duration
-	if cause == nil {
-		delay = nextRestartDelay(c.restarts[t.term.Component].delay, t.workDuration)
-	}
-	c.restarts[t.term.Component] = restart{delay: delay, since: c.cfg.clock()}
 	c.rejoinIfIdle()
 }
 

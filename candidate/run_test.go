@@ -166,18 +166,20 @@ func TestFailedWorkReleasesTheTerm(t *testing.T) {
 }
 
 // The delays before the next term grow if the work fails at once every time.
+// That holds also if the next grant overtakes the answer to the release.
 func TestFailingWorkIsDelayed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		sim := newSimulation(t, managedPolicy())
-		tries := 0
-		startService(t, sim, "a", func(_ *Config, cb *Callbacks) {
-			cb.OnGranted = func(context.Context, *Term) error { tries++; return errors.New("no") }
+	for _, answerAfter := range []time.Duration{0, time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			tries := 0
+			startService(t, newSimulation(t, managedPolicy()), "a", func(cfg *Config, cb *Callbacks) {
+				cfg.Client.(*testClient).delayResponses(answerAfter)
+				cb.OnGranted = func(context.Context, *Term) error { tries++; return errors.New("no") }
+			})
+			advance(10 * time.Minute)
+			synctest.Wait()
+			require.Equal(t, 24, tries, "six until second 31, and then two a minute")
 		})
-		advance(10 * time.Minute)
-		synctest.Wait()
-		require.Greater(t, tries, 10)
-		require.Less(t, tries, 30)
-	})
+	}
 }
 
 func TestNewerProcessReplacesOneOfTheSameName(t *testing.T) {

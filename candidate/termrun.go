@@ -112,6 +112,8 @@ func (t *termRun) runManaged() {
 	// At shutdown, the candidate's leave event closes its terms. It knows of no earlier failure.
 	released := (cause != nil || err == nil) && t.candidate.leavesAtOnce()
 	if !released {
+		// The next grant may arrive before the answer to the release.
+		t.candidate.postToLoop(func(c *candidate) { c.backOff(t, cause) })
 		released = t.release(releaseReason(err))
 	}
 	t.closeTerm(nil)
