@@ -58,15 +58,19 @@ type Loop[E any] struct {
 
 // Run returns when ctx ends.
 func (l *Loop[E]) Run(ctx context.Context) {
+	wasGone := false
 	for backoff := minBackoff; ctx.Err() == nil; backoff = min(2*backoff, cmp.Or(l.MaxBackoff, MaxBackoff)) {
 		l.wasStable = false
 		err := l.listAndWatch(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		if l.wasStable {
+		// A server that is back from a restart first answers that the revision is gone.
+		isGone := l.IsGone != nil && l.IsGone(err)
+		if l.wasStable || (isGone && !wasGone) {
 			backoff = minBackoff
 		}
+		wasGone = isGone
 		if l.IsGone == nil {
 			l.revision = 0
 		}
