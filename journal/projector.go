@@ -28,7 +28,7 @@ type Takeover struct {
 	// missing if that was a moment ago, or is not known.
 	LastActive time.Time `json:"lastActive,omitzero"`
 
-	Origin Origin `json:"origin,omitzero"`
+	Origin *Origin `json:"origin,omitzero"`
 	unknownMembers
 }
 

@@ -65,8 +65,8 @@ type Config struct {
 	// may fold its group by older rules. A change brings another takeover.
 	ForgetAfter func() time.Duration
 
-	// Origin is stored in each takeover. It may be zero.
-	Origin journal.Origin
+	// Origin is stored in each takeover. It may be nil.
+	Origin *journal.Origin
 
 	// DropLeader removes forgotten components from the built-in bucket. It may be nil.
 	DropLeader DropLeader

@@ -26,7 +26,7 @@ func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, n
 	own := journal.RoleProjector.Source(r.Instance)
 	events := []journal.Event{
 		{Source: own, Group: "_", Data: &journal.Restore{After: v.Sequence(), RootHash: root.String()}},
-		{Source: own, Group: "_", Data: &journal.Takeover{Instance: r.Instance, Rules: view.Rules, Origin: r.origin}},
+		{Source: own, Group: "_", Data: &journal.Takeover{Instance: r.Instance, Rules: view.Rules, Origin: &r.origin}},
 	}
 	for _, group := range slices.Sorted(maps.Keys(v.Groups())) {
 		g := v.Group(group)

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -30,8 +31,8 @@ const maxLocations = 8
 const restoredTakeoverKey = "journald-restored-takeover"
 
 // Origin returns the origin for the takeovers of an instance whose HTTP API has these URLs.
-func (o *Owner) Origin(urls []string) journal.Origin {
-	origin := journal.Origin{Journal: string(o.identity())}
+func (o *Owner) Origin(urls []string) *journal.Origin {
+	origin := &journal.Origin{Journal: string(o.identity())}
 	for _, address := range append([]string{o.Location}, urls...) {
 		if address != "" && len(origin.Locations) < maxLocations {
 			origin.Locations = append(origin.Locations, journal.Location{Address: address})
@@ -73,7 +74,7 @@ const noOrigin = "the newest takeover can't be read, so only the archive shows w
 func originAfter(origin journal.Origin, records []journal.Record) journal.Origin {
 	for i := range records {
 		if takeover, ok := records[i].Event.Data.(*journal.Takeover); ok {
-			origin = takeover.Origin
+			origin = *cmp.Or(takeover.Origin, &journal.Origin{})
 		}
 	}
 	return origin
