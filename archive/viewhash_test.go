@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
@@ -109,8 +110,13 @@ func (w *testArchive) grow(last, n uint64) hashes {
 	w.tb.Helper()
 	seal := &recordingSealer{}
 	k := w.startKeeper(archive.KeeperOptions{Every: 700, Sealer: seal})
-	v, err := w.store.View(w.tb.Context(), acceptAll)
-	require.NoError(w.tb, err)
+	var v *view.View
+	wait.Until(w.tb, "the replica that answers has the last snapshot", func() bool {
+		var err error
+		v, err = w.store.View(w.tb.Context(), acceptAll)
+		require.NoError(w.tb, err)
+		return v.Sequence() == last
+	})
 	live, followed := hashes{}, make(chan error, 1)
 	go func() {
 		followed <- w.log.Follow(w.tb.Context(), v.Sequence()+1, func(batch []journal.Record) error {
@@ -130,9 +136,11 @@ func (w *testArchive) grow(last, n uint64) hashes {
 
 func (w *testArchive) checkEverySnapshot(last uint64, want hashes) {
 	w.tb.Helper()
-	all := w.list()
-	require.NotEmpty(w.tb, all)
-	require.Equal(w.tb, last, all[len(all)-1].Sequence)
+	var all []archive.Snapshot
+	wait.Until(w.tb, "the replica that answers has the last snapshot", func() bool {
+		all = w.list()
+		return len(all) > 0 && all[len(all)-1].Sequence == last
+	})
 	for _, s := range all {
 		v, err := w.store.View(w.tb.Context(), func(one archive.Snapshot) bool { return one == s })
 		require.NoError(w.tb, err)

@@ -74,9 +74,9 @@ func TestRotationCostsNoLease(t *testing.T) {
 			overwrite(t, n.certificate, newCertificate)
 			overwrite(t, n.key, newKey)
 			overwrite(t, n.ca.File, next.File)
-			wait.Until(t, "the certificate is distrusted", func() bool {
-				return strings.Contains(n.log.String(), "the certificate is no longer trusted")
-			}, n.log)
+			// Over HTTP the agent may connect again before any request is refused.
+			sign := map[string]string{"HTTP": "credentials read again", "NATS": "the certificate is no longer trusted"}[protocol]
+			wait.Until(t, "the certificate is distrusted", func() bool { return strings.Contains(n.log.String(), sign) }, n.log)
 
 			// On a busy machine the check may time out, which costs no lease.
 			require.Regexp(t, `g/web +(confirmed|unhealthy) +a `, n.must("get", "leaders", "g/web"))

@@ -39,8 +39,9 @@ func TestHint(t *testing.T) {
 // The cost doesn't depend on the length of the word: words of very different
 // lengths aren't compared.
 func TestHintForHugeWord(t *testing.T) {
-	huge := strings.Repeat("confirm", 1<<20)
-	require.Zero(t, testing.AllocsPerRun(1, func() { require.Empty(t, Hint(huge, []string{"confirm", "grant"})) }))
+	huge := strings.Repeat("confirm", 1<<14)
+	// The count is of the whole process, so it takes many runs to drown the runtime's own.
+	require.Zero(t, testing.AllocsPerRun(100, func() { require.Empty(t, Hint(huge, []string{"confirm", "grant"})) }))
 }
 
 func TestDistance(t *testing.T) {

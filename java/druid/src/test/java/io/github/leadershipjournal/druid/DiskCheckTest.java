@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,11 @@ class DiskCheckTest {
   private final JournaldConfig config = new JournaldConfig();
 
   @TempDir Path dir;
+
+  @BeforeEach
+  void ignoreHowFullThisMachineIs() {
+    config.minFreeDiskPercent = 0;
+  }
 
   @Test
   void aDiskThatTakesWritesPassesAndKeepsNothing() throws IOException {
@@ -41,7 +47,6 @@ class DiskCheckTest {
   @Test
   void onlyTheProbeFindsADiskThatTakesNoWrites() throws IOException {
     Path readOnly = Path.of("/proc/self");
-    config.minFreeDiskPercent = 0;
     assertThrows(IOException.class, () -> run(readOnly));
     config.writeProbe = false;
     assertNull(run(readOnly));
