@@ -108,7 +108,7 @@ func (m *Member) whyAlone() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	// An empty member refuses too, but opens a route itself within that time.
-	if time.Since(a.refusedAt) > refusalMemory || m.peers.lastPing() < awayAfter || m.peers.countHeard(m.meta().Peers) > 1 {
+	if time.Since(a.refusedAt) > refusalMemory || m.peers.lastPing() < awayAfter || m.peers.hearsAnother() {
 		return ""
 	}
 	return fmt.Sprintf("they refuse this member, which has %s, so they have another journal or were restored; %s",

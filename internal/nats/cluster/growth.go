@@ -243,7 +243,7 @@ func (w *bucketWriter) flush(ctx context.Context) error {
 		case <-ack.Ok():
 		case err := <-ack.Err():
 			if natsconn.IsWrongLastSequence(err) {
-				err = fmt.Errorf("%w: %w", nats.ErrTimeout, err) // a message was lost or late: try again
+				return fmt.Errorf("a message was lost or late: %w", nats.ErrTimeout) // with NATS's own error it would not be retried
 			}
 			return err
 		case <-ctx.Done():

@@ -151,7 +151,7 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 	case awaited != "" || err != nil:
 		return awaited, err
 	case s == nil:
-		return m.awaitedConsent(ctx)
+		return m.awaitedConsent(ctx, m.meta().Peers)
 	case natslog.IsBeingImported(s.CachedInfo()):
 		return "the end of the journal's import or restore; if that was interrupted, start the same command or instance again", nil
 	}
@@ -159,13 +159,14 @@ func (m *Member) awaitedJournal(ctx context.Context) (string, error) {
 }
 
 // awaitedConsent returns "" if every member has said that it knows of no
-// journal. Only then may an empty one be created.
-func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
+// journal. Only then may an empty one be created. A new cluster learns its members one
+// by one, so those that are counted must be those that were asked.
+func (m *Member) awaitedConsent(ctx context.Context, members []string) (string, error) {
 	if guard := m.opts.Log.Guard; guard != nil && guard.MayCreateJournal(ctx) != nil {
 		//nolint:nilerr // a reason to wait
 		return "`journald restore` on one member, since the archive has a journal, can't be read, or its directory is missing", nil
 	}
-	silent := m.meta().Peers
+	silent := slices.Clone(members)
 	var knowing string
 	err := natsconn.AskRaft(ctx, m.system, natsserver.SystemAccount, natsserver.MetaGroup, func(s natsconn.RaftState) bool {
 		if slices.Contains(s.Tags, knowsJournalTag) {
@@ -180,7 +181,7 @@ func (m *Member) awaitedConsent(ctx context.Context) (string, error) {
 		return "the journal that member " + knowing + " brings or has had; if every copy is lost, `journald restore` continues from a backup", nil
 	case errors.Is(err, context.DeadlineExceeded):
 		return "member " + m.peers.name(silent[0]) + ", which may bring a journal", nil
-	case err == nil && len(m.meta().Peers) < m.opts.Log.Replicas:
+	case err == nil && len(members) < m.opts.Log.Replicas:
 		return fmt.Sprintf("%d members, one for each copy of nats.replicas", m.opts.Log.Replicas), nil
 	}
 	return "", err

@@ -155,6 +155,14 @@ func (p *peers) answered(id string, last int) bool {
 
 func (p *peers) hears(id string) bool { return p.answered(id, awayAfter) }
 
+// hearsAnother also counts a server that is no voting member yet.
+func (p *peers) hearsAnother() bool {
+	p.mu.Lock()
+	ids := slices.Collect(maps.Keys(p.answers))
+	p.mu.Unlock()
+	return p.countHeard(ids) > 1
+}
+
 // identities returns those of the members' journals, once all had the time to answer.
 func (p *peers) identities() (heard []identity.Journal) {
 	p.mu.Lock()
