@@ -18,7 +18,7 @@ import (
 // keep their data, and only that one may be reported.
 func TestRenewalsAreNotReported(t *testing.T) {
 	const nodes, rounds = 1000, 20
-	w := newWorkspace(t)
+	w := newWorkspace(t, func(o *zk.Options) { o.SessionTimeout = longSessionTimeout }) // such a write may take seconds
 	w.create(w.base+"/leaders", "", gozk.FlagPersistent)
 	all := func(s *journal.Target) {
 		for n := range nodes {

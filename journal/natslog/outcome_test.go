@@ -3,6 +3,7 @@ package natslog
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -307,8 +308,11 @@ func TestAnswerWithoutLeader(t *testing.T) {
 		answer, err := l.stream.Info(attemptCtx)
 		return err == nil && answer.Cluster.Leader == ""
 	})
-	_, err = l.Info(bounded(t, time.Second))
-	require.ErrorIs(t, err, errLeaderless)
-	_, err = l.Last(bounded(t, time.Second))
-	require.ErrorIs(t, err, errLeaderless)
+	wait.Until(t, "such an answer comes in time", func() bool { // NATS delays it, in case that a leader answers
+		_, infoErr := l.Info(bounded(t, time.Second))
+		require.Error(t, infoErr)
+		_, lastErr := l.Last(bounded(t, time.Second))
+		require.Error(t, lastErr)
+		return errors.Is(infoErr, errLeaderless) && errors.Is(lastErr, errLeaderless)
+	})
 }

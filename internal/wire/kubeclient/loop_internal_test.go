@@ -17,13 +17,13 @@ import (
 func TestLoopListsOnlyAfterAGap(t *testing.T) {
 	const change, gone = `{"type": "MODIFIED", "object": {"metadata": {"resourceVersion": "7"}}}`, `{"type": "ERROR", "object": {"code": 410}}`
 	for resumes, want := range map[bool]string{
-		true:  "list @5 event 200ms @7 list @5 400ms list @5 800ms @5 1.6s @5 3.2s @5 5s ",
+		true:  "list @5 event 200ms @7 list @5 200ms list @5 400ms @5 800ms @5 1.6s @5 3.2s @5 5s ",
 		false: "list @5 event 200ms list @5 400ms list @5 800ms list @5 1.6s list @5 3.2s list @5 5s ",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
-			answers, got := []string{change + "{", gone, gone, "", "", "", ""}, ""
+			answers, got := []string{change + "{", gone, gone, "", "", "", "", ""}, ""
 			loop := listwatch.Loop[*Event[struct{}]]{
 				StableAfter: time.Second,
 				List:        func(context.Context) (uint64, error) { got += "list "; return 5, nil },

@@ -249,6 +249,7 @@ func TestJournalIsRestored(t *testing.T) {
 	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
 	h.call("confirmed", "rest", "S2", "http://2")
 	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
+	j.Kill()
 	elsewhere := program.Start(t, "--data", restored)
 	for n := range 50 {
 		_, err := journald.NewClient().Do(t.Context(), http.MethodPost, elsewhere.URL()+"/v1/events",
@@ -256,7 +257,6 @@ func TestJournalIsRestored(t *testing.T) {
 		require.NoError(t, err)
 	}
 	elsewhere.Terminate(stepTimeout)
-	j.Kill()
 
 	program.Start(t, "--data", restored, "--listen", strings.TrimPrefix(j.URL(), "http://"))
 	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
