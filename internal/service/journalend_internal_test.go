@@ -5,7 +5,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -16,7 +15,9 @@ func TestLateCallersShareTheNextReadOfTheEnd(t *testing.T) {
 		for range 3 {
 			go func() {
 				last, err := end.get(t.Context(), func(context.Context) (uint64, error) { return <-answers, nil })
-				assert.NoError(t, err)
+				if err != nil {
+					t.Error(err)
+				}
 				got <- last
 			}()
 			synctest.Wait()
