@@ -199,7 +199,7 @@ func (j *journald) change(name string, steps func()) {
 func (j *journald) checkpoint() (checkpoint api.Checkpoint) {
 	batch := 0
 	j.await("there is a checkpoint", func() bool {
-		events := make([]string, 500)
+		events := make([]string, 100) // few enough for the timeout of j.web on a busy machine
 		for i := range events {
 			events[i] = fmt.Sprintf(`{"id":"ballast-%d-%d","source":"candidate/ballast","kind":"leave","group":"external",`+
 				`"candidate":"ballast","incarnation":"i"}`, batch, i)
@@ -208,7 +208,7 @@ func (j *journald) checkpoint() (checkpoint api.Checkpoint) {
 		if status == http.StatusOK && json.Unmarshal(body, &checkpoint) == nil && checkpoint.Size >= 10_000 {
 			return true
 		}
-		if batch < 20 && j.publish(j.members[0], events...) {
+		if batch < 100 && j.publish(j.members[0], events...) {
 			batch++
 		}
 		return false
