@@ -248,7 +248,10 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	}
 	hasLetGo := d.Reason == reasonShutdown || (c.Term.Released && f.group.Policy.Election == policy.Managed)
 	if (v.End == "" && d.Lease == nil && hasLetGo) || c.Vacancy().End == journal.EndReleased {
-		v.End, v.StoppedBy = journal.EndReleased, time.Time{}
+		v.End = journal.EndReleased
+		if !c.Term.HasLapsed() || !f.group.has(feature.Failures) { // a lapse is still dated by the last renewal
+			v.StoppedBy = time.Time{}
+		}
 	}
 	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
 	if v.End != "" || !v.StoppedBy.IsZero() || isLate || c.FromObserver() {

@@ -319,7 +319,11 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	}
 
 	if !t.Confirmed && t.Began == 0 && t.Stopped == 0 {
-		f.beginWork(c, f.occurredAt)
+		at := f.occurredAt
+		if f.group.Policy.Election == policy.Managed && f.group.has(feature.Accounts) {
+			at = f.view.time // the work waits for the answer to its confirm
+		}
+		f.beginWork(c, at)
 	}
 	if !t.Confirmed {
 		f.beginRun(c)

@@ -68,7 +68,7 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 		t.hasLapsed && t.released && (!m.candidate(t.Candidate).hasLeft || c.hasFailed(t)):
 	case c.loss.isLapse && t.workingSince.IsZero(): // the downtime is still that of the holder before
 	case d.Reason == "shutdown" || (t.released && m.isManaged()):
-		c.loss.isOrderly, c.loss.isLapse = true, false
+		c.loss.isOrderly, c.loss.isLapse = true, c.loss.isLapse && t.hasLapsed
 	}
 }
 
