@@ -53,12 +53,17 @@ const storeTimeout = 10 * time.Second
 func (p *positions) use(ctx context.Context, action string, do func(context.Context, jetstream.KeyValue) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	bucket, err := p.open(ctx)
-	if err == nil {
-		err = do(ctx, bucket)
-	}
+	err := natsconn.Retry(ctx, func(ctx context.Context) error { // a cluster drops requests while it elects
+		bucket, err := p.open(ctx)
+		if err == nil {
+			err = do(ctx, bucket)
+		}
+		if err != nil {
+			p.bucket.Store(nil) // it may have been deleted
+		}
+		return err
+	})
 	if err != nil {
-		p.bucket.Store(nil) // it may have been deleted
 		return fmt.Errorf("%s the position in the bucket %s: %w", action, natsnames.Notifications, err)
 	}
 	return nil
