@@ -274,6 +274,9 @@ func (c *httpClient) tryServers(
 	// All attempts failed. Start the next call at another server, unless a
 	// concurrent call has already changed the preference.
 	c.preferredServer.CompareAndSwap(first, first+1)
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+		<-ctx.Done() // the server's own timeout may have overtaken the timer
+	}
 	if cause := context.Cause(ctx); cause != nil {
 		return errors.Join(append(errs, cause)...)
 	}
