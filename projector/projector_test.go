@@ -227,7 +227,7 @@ func TestInvalidDriftIsRepaired(t *testing.T) {
 		m.await(t, "rest", "http://a")
 		p.waitUntil(t, "in sync", func(v *view.View) bool {
 			target := v.Group("g").Components["rest"].Targets["cm"]
-			return target != nil && target.State == view.InSync && target.DriftTotal == i
+			return target != nil && target.State == view.InSync && target.DriftTotal >= i // a watch that starts late shows a drift again
 		})
 		m.report(t, projector.Observation{Component: "_", Revision: m.Show().Revision + 1})
 		m.tamper(t, &foreign)

@@ -89,12 +89,21 @@ func publish(t *testing.T, js jetstream.JetStream, text string) {
 
 func requireMessages(t *testing.T, stream jetstream.Stream, want ...string) {
 	t.Helper()
-	info, err := stream.Info(t.Context())
-	require.NoError(t, err)
-	require.EqualValues(t, len(want), info.State.LastSeq)
-	for i, text := range want {
-		message, err := stream.GetMsg(t.Context(), uint64(i+1))
-		require.NoError(t, err)
-		require.Equal(t, text, string(message.Data))
-	}
+	var got []string
+	wait.Until(t, "the stream has a leader that answers", func() bool {
+		info, err := stream.Info(t.Context())
+		if err != nil || (info.Cluster != nil && info.Cluster.Leader == "") {
+			return false
+		}
+		got = nil
+		for i := range info.State.LastSeq {
+			message, err := stream.GetMsg(t.Context(), i+1)
+			if err != nil {
+				return false
+			}
+			got = append(got, string(message.Data))
+		}
+		return true
+	})
+	require.Equal(t, want, got)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -108,7 +109,6 @@ func TestFollowGroupResumes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := openThree(t)[0]
-			ctx := bounded(t, time.Minute)
 			g := followGroup(t, l, "flink")
 			g.requireIDs("current")
 			for round := range 2 {
@@ -116,7 +116,7 @@ func TestFollowGroupResumes(t *testing.T) {
 				for n := range 20 {
 					id := fmt.Sprintf("%d-%d", round, n)
 					want = append(want, id)
-					_, err := l.Append(ctx, confirmOf("flink", id), confirmOf("other", id))
+					_, err := l.Append(bounded(t, time.Minute), confirmOf("flink", id), confirmOf("other", id))
 					require.NoError(t, err)
 					if n == 10 {
 						interrupt(t, l)
@@ -129,14 +129,17 @@ func TestFollowGroupResumes(t *testing.T) {
 }
 
 func deleteConsumers(t *testing.T, l *Log) {
-	ctx := bounded(t, 10*time.Second)
-	names := l.stream.ConsumerNames(ctx)
-	for name := range names.Name() {
-		if err := l.stream.DeleteConsumer(ctx, name); !errors.Is(err, jetstream.ErrConsumerNotFound) {
-			require.NoError(t, err)
+	// A cluster drops the request for a consumer that is just being created or removed.
+	require.NoError(t, natsconn.Retry(bounded(t, time.Minute), func(ctx context.Context) error {
+		var failed error
+		names := l.stream.ConsumerNames(ctx)
+		for name := range names.Name() {
+			if err := l.stream.DeleteConsumer(ctx, name); !errors.Is(err, jetstream.ErrConsumerNotFound) {
+				failed = errors.Join(failed, err)
+			}
 		}
-	}
-	require.NoError(t, names.Err())
+		return errors.Join(failed, names.Err())
+	}))
 }
 
 // The count in the next message or heartbeat reveals a lost message.
