@@ -180,6 +180,10 @@ func (r *rival) killAll() {
 }
 
 func (r *rival) kill() {
+	if r.container != nil { // all processes of a container end together, so no guard can report
+		r.signalAll(syscall.SIGSTOP)
+		r.signalAll(syscall.SIGKILL)
+	}
 	r.end(syscall.SIGKILL)
 	<-r.exited
 	if r.wasKilled = true; r.container != nil {
