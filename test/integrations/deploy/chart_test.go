@@ -132,6 +132,12 @@ func TestOpenShiftAssignsTheUser(t *testing.T) {
 	require.Contains(t, s.Run(openShift+"-f values.yaml"), "fsGroup: 1000680000\n")
 }
 
+func TestOpenShiftAdmitsTheEndpointOfAService(t *testing.T) {
+	s := newShell(t)
+	require.NotContains(t, s.Run(template), "endpointslices")
+	require.Contains(t, s.Run(template+"--set config.services.enabled=true"), "resources: [endpointslices/restricted], verbs: [create]")
+}
+
 func TestUsualValues(t *testing.T) {
 	s := newShell(t)
 	s.Write("values.yaml", `replicas: 3
