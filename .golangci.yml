@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [servers, faults, interop, chaos, release]
+  build-tags: [servers, faults, interop, chaos, release, sigactions]
   allow-serial-runners: true # wait for a concurrent run instead of failing
 
 linters:

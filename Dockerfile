@@ -6,8 +6,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath \
-      -ldflags "-s -w -X main.releaseVersion=v$VERSION" \
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -tags sigactions \
+      -ldflags "-s -w -checklinkname=0 -X main.releaseVersion=v$VERSION" \
       -o /rootfs/usr/bin/journald ./cmd/journald && \
     install -d -o 65532 -g 65532 /rootfs/data && \
     install -d -m 1777 /rootfs/tmp && \

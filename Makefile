@@ -38,9 +38,10 @@ run: build ### start journald with its own NATS server; the journal is in DATA (
 	@echo 'Web page: http://127.0.0.1:8086. Journal: $(DATA). Program: bin/journald. Press Ctrl-C to stop.' >&2
 	@trap : INT; bin/journald serve --data '$(DATA)' || test $$? -eq 130 # after Ctrl-C
 
+# cmd/journald/internal/job/ignored.go has the reason for the tag and for -checklinkname.
 .PHONY: build
 build: ### build bin/journald
-	CGO_ENABLED=0 go build -buildvcs=$(STAMP) -ldflags '-s -w' -o bin/journald ./cmd/journald
+	CGO_ENABLED=0 go build -buildvcs=$(STAMP) -tags sigactions -ldflags '-s -w -checklinkname=0' -o bin/journald ./cmd/journald
 
 # Packages that test and check the web page. journald needs none of them.
 NODE_PACKAGES := test/integrations/browser/node_modules/.package-lock.json

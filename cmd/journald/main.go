@@ -17,6 +17,9 @@ func main() {
 	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
 		if err := runGuard(os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "journald:", err)
+			if errors.Is(err, job.ErrCannotRun) {
+				os.Exit(job.ExitCannotRun)
+			}
 			os.Exit(exitUsage)
 		}
 		return

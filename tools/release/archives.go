@@ -28,8 +28,8 @@ func (r *release) compile(ctx context.Context, p platform) (string, error) {
 	log.Printf("compiling for %s/%s", p.os, p.arch)
 	program := filepath.Join(r.temp, p.os, p.arch, p.programName())
 	env := []string{"CGO_ENABLED=0", "GOWORK=off", "GOOS=" + p.os, "GOARCH=" + p.arch}
-	_, err := output(ctx, env, "go", "build", "-trimpath", "-buildvcs=auto",
-		"-ldflags", "-s -w -X main.releaseVersion=v"+r.version,
+	_, err := output(ctx, env, "go", "build", "-trimpath", "-buildvcs=auto", "-tags", "sigactions",
+		"-ldflags", "-s -w -checklinkname=0 -X main.releaseVersion=v"+r.version,
 		"-o", program, "./cmd/journald")
 	if err != nil {
 		return "", err

@@ -59,7 +59,7 @@ func (p *Program) build() error {
 	ctx, cancel := context.WithTimeout(context.Background(), buildTimeout)
 	defer cancel()
 
-	args := []string{"build", "-o", p.path}
+	args := []string{"build", "-tags", "sigactions", "-ldflags=-checklinkname=0", "-o", p.path}
 	if os.Getenv(raceVariable) != "" {
 		args = append(args, "-race")
 	}

@@ -39,6 +39,10 @@ func TestCommandInheritsWhatItWouldDirectly(t *testing.T) {
 	for _, script := range []string{
 		`$RUN grep -E '^Sig(Ign|Blk)' /proc/self/status`,
 		`trap '' HUP INT TSTP TTIN TTOU; $RUN grep ^SigIgn /proc/self/status`,
+		`trap '' PIPE QUIT TERM USR1 XFSZ; $RUN grep ^SigIgn /proc/self/status`,
+		`env --ignore-signal $RUN grep -E '^Sig(Ign|Blk)' /proc/self/status`,
+		`env --ignore-signal=CHLD $RUN sh -c 'exit 7'; echo $?`,
+		`ulimit -Sn 512; trap '' ALRM; $RUN bash -c 'ulimit -Sn; cat <&3; ls /proc/self/fd' 3<<<three; $RUN ` + plain + ` script`,
 		`$RUN bash -c 'cat <&3; cat <&4; cat <&200; ls /proc/self/fd' 3<<<three 4<<<four 200<<<more`,
 		`LISTEN_PID=$$ exec $RUN sh -c 'test $LISTEN_PID = $$ && echo mine'`,
 		`ulimit -Sn 512; umask 027; $RUN sh -c 'ulimit -Sn; umask'`,

@@ -88,26 +88,43 @@ func checkInterpreter(words []string) (err error) {
 
 // forkExec starts the command in the guard.
 func forkExec(command []string, ignored signalSet, attributes *syscall.SysProcAttr) (pid int, err error) {
+	if err := takeVariables(); err != nil {
+		return 0, err
+	}
+	inherited := ignored & signalsWhere(canGuardIgnore)
+	ignoreAll(inherited)
+	process := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}, Sys: attributes}
+	if inherited != ignored || len(variablesNaming(os.Getpid())) > 0 {
+		path, err := ownProgram()
+		if err != nil {
+			return 0, err
+		}
+		return syscall.ForkExec(path, append([]string{os.Args[0], GuardCommand, fmt.Sprintf(launcherFlag, ignored)}, command...), process)
+	}
+	err = execvp(command, func(path string, args []string) (err error) {
+		pid, err = syscall.ForkExec(path, args, process)
+		return err
+	})
+	return pid, err
+}
+
+func execvp(command []string, start func(path string, args []string) error) error {
+	path, err := lookPath(command[0])
+	if err != nil {
+		return err
+	}
+	if err = start(path, command); isPlainScript(path, err) {
+		return start(shell, append([]string{shell, path}, command[1:]...))
+	}
+	return err
+}
+
+func ignoreAll(set signalSet) {
 	for s := range syscall.Signal(signalCount) {
-		if ignored.has(s) {
+		if set.has(s) {
 			signal.Ignore(s)
 		}
 	}
-	// systemd's sockets and watchdog count only for the process that these variables name.
-	for _, name := range []string{"LISTEN_PID", "WATCHDOG_PID"} {
-		if os.Getenv(name) == strconv.Itoa(os.Getppid()) {
-			command = append([]string{shell, "-c", "export " + name + `=$$; exec "$0" "$@"`}, command...)
-		}
-	}
-	path, err := lookPath(command[0])
-	if err != nil {
-		return 0, err
-	}
-	process := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}, Sys: attributes}
-	if pid, err = syscall.ForkExec(path, command, process); isPlainScript(path, err) {
-		return syscall.ForkExec(shell, append([]string{shell, path}, command[1:]...), process)
-	}
-	return pid, err
 }
 
 // descriptorsWith returns the files for a child that gets these and all inherited descriptors, under the same numbers.

@@ -18,9 +18,6 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
 )
 
-// exitCannotRun is a shell's code for a command that can't be executed.
-const exitCannotRun = 126
-
 // Notify has the signals that are meant for the command sent to c.
 func Notify(c chan<- os.Signal) {
 	signal.Notify(c, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGALRM)
@@ -106,8 +103,11 @@ var errNoParent = errors.New(GuardCommand + " is started by `journald run`")
 // job's will if it has proof that its parent and all processes of the command have ended.
 func Guard(args []string) (will []byte, err error) {
 	var orders, reports uintptr
+	var ignored signalSet
 	if len(args) < 2 {
 		return nil, errNoParent
+	} else if _, err := fmt.Sscanf(args[0], launcherFlag, &ignored); err == nil {
+		return nil, launch(args[1:], ignored)
 	} else if _, err := fmt.Sscanf(args[0], "%d,%d", &orders, &reports); err != nil {
 		return nil, errNoParent
 	}
@@ -146,7 +146,7 @@ func guardCommand(command []string, in, out *os.File) (will []byte, err error) {
 	t, err := startTree(command, first.Ignored)
 	if err != nil {
 		report(int32(0))
-		report(outcome{Exit: Exit{Code: exitCannotRun}})
+		report(outcome{Exit: Exit{Code: ExitCannotRun}})
 		return nil, err
 	}
 	report(int32(t.pid))

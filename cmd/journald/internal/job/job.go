@@ -24,6 +24,12 @@ import (
 // GuardCommand is the first argument with which the program must call [Guard].
 const GuardCommand = "run-guard"
 
+// ErrCannotRun is the error of [Guard] after which the program must exit with [ExitCannotRun].
+var ErrCannotRun = errors.New("can't start")
+
+// ExitCannotRun is a shell's code for a command that can't be executed.
+const ExitCannotRun = 126
+
 // ErrStopped means that the command was stopped because its lease ran low.
 var ErrStopped = errors.New("the command was stopped before its lease could end")
 
@@ -62,16 +68,6 @@ type order struct {
 	IsLast         bool   // the outcome has arrived
 	WillSize       uint32 // of the will that follows the first order
 }
-
-// signalSet has a bit for each of the classic signals.
-type signalSet uint32
-
-const signalCount = 32
-
-func (set signalSet) has(s syscall.Signal) bool { return s > 0 && s < signalCount && set&(1<<s) != 0 }
-
-// WasIgnored reports whether this process was started with a signal ignored, as by nohup.
-func WasIgnored(s syscall.Signal) bool { return ignoredAtStart().has(s) }
 
 // Exit tells how a command has ended.
 type Exit struct {

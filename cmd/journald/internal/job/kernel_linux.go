@@ -100,3 +100,22 @@ func (f *fuse) set(o order) {
 	// A valid time can't fail, and the earlier one would stay.
 	_, _, _ = unix.Syscall6(unix.SYS_TIMER_SETTIME, uintptr(f.id), unix.TIMER_ABSTIME, uintptr(unsafe.Pointer(&at)), 0, 0, 0)
 }
+
+const systemSignals = 65
+
+// prepareExec ignores signals behind the back of the runtime, which refuses some. It also renews
+// what dieWithParent has set, since exec keeps only the setting of the calling thread.
+func prepareExec(ignored signalSet) error {
+	runtime.LockOSThread()
+	action := [8]uintptr{actionIgnore} // a sigaction without flags
+	for s := range syscall.Signal(systemSignals) {
+		if !ignored.has(s) {
+			continue
+		}
+		_, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(s), uintptr(unsafe.Pointer(&action)), 0, unsafe.Sizeof(ignored), 0, 0)
+		if errno != 0 {
+			return os.NewSyscallError("rt_sigaction", errno)
+		}
+	}
+	return os.NewSyscallError("prctl", unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0))
+}

@@ -29,3 +29,10 @@ func (*fuse) set(order)       {}
 
 // ReapOrphans returns at once, since this process inherits none.
 func ReapOrphans(context.Context) {}
+
+const systemSignals = 32
+
+func prepareExec(ignored signalSet) error {
+	ignoreAll(ignored)
+	return nil
+}
