@@ -89,7 +89,7 @@ func (f *recordApplier) noteEnd() {
 		return
 	}
 	n := g.EndNote(c, c.Term.Epoch)
-	isCited := g.Policy.Election == policy.Managed && f.record.Event.Role() == journal.RoleProjector && n.Stop == c.Term.ReleasedBy
+	isCited := g.Policy.Election == policy.Managed && f.role == journal.RoleProjector && n.Stop == c.Term.ReleasedBy
 	if n.Lapse != nil || (n.Told+n.Stop != 0 && !isCited) {
 		c.addEndNote(n)
 	}
@@ -176,6 +176,6 @@ func (g *Group) isMissedWithoutAddress(c *Component) bool {
 	if c.Intent == nil {
 		return true
 	}
-	isOrderly := c.Vacancy().End == journal.EndReleased || c.Vacancy().End == journal.EndFinished
+	isOrderly := c.vacancy().End == journal.EndReleased || c.vacancy().End == journal.EndFinished
 	return !isOrderly && slices.ContainsFunc(c.Sessions, func(s Session) bool { return s.Ended == c.Intent.Sequence })
 }

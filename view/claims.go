@@ -70,6 +70,9 @@ func (f *recordApplier) statedTime() timestamp {
 	if stated.IsZero() {
 		return timestampOf(now)
 	}
+	if stated.Unix() == now.Unix() {
+		return timestampOf(stated)
+	}
 	const century = 100 * 365 * 24 * time.Hour // keeps a timestamp from overflowing
 	return timestampOf(now) + timestamp(max(min(stated.Sub(now), century), -century))
 }

@@ -15,7 +15,7 @@ import (
 func (f *recordApplier) refuseExternalGrant(d *journal.Grant) judgement {
 	s, t := f.component.endedSession(d.Session), f.component.Term
 	wasTerm := (s != nil && s.hadTerm()) || (t != nil && t.Session == d.Session)
-	if f.group.has(feature.ElectionConflict) && f.record.Event.Role() == journal.RoleObserver && !wasTerm {
+	if f.group.has(feature.ElectionConflict) && f.role == journal.RoleObserver && !wasTerm {
 		f.component.mutableHandover().Conflict = d.Session
 	}
 	return f.result(Invalid, "the group's election is managed: the projector grants")

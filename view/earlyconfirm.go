@@ -116,7 +116,7 @@ func (e *evidence) takeConfirm(session, candidate string) *keptConfirm {
 // applyKeptConfirm confirms the term that the current record has opened.
 func (f *recordApplier) applyKeptConfirm(k *keptConfirm) {
 	t := f.component.Term
-	recordConfirmAttempt(&t.Attempts, t.Candidate, &journal.Confirm{Candidate: t.Candidate, Attempt: k.Attempt})
+	f.view.attempts.record(&t.Attempts, t.Candidate, &journal.Confirm{Candidate: t.Candidate, Attempt: k.Attempt})
 	t.markConfirmed(f.record.Sequence)
 	t.mutableNotes().EarlyConfirm = k.Sequence
 	f.setIntent(&k.Leader)

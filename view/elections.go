@@ -52,11 +52,11 @@ func (d *decider) decideManagedElection() {
 // LockDelayEnd returns the time until which the failure of the holder delays the next grant, or zero (rule LockDelay).
 func (g *Group) LockDelayEnd(c *Component) time.Time {
 	t, delay := c.Term, time.Duration(g.Policy.Lease.LockDelay)
-	if delay == 0 || t == nil || !t.Released || !t.Confirmed || c.Vacancy().End != journal.EndFailed ||
+	if delay == 0 || t == nil || !t.Released || !t.Confirmed || c.vacancy().End != journal.EndFailed ||
 		g.Policy.Election != policy.Managed || !g.has(feature.LockDelay) {
 		return time.Time{}
 	}
-	return c.Vacancy().RecordedAt.Add(delay)
+	return c.vacancy().RecordedAt.Add(delay)
 }
 
 func (d *decider) isInLockDelay() bool {

@@ -45,18 +45,18 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 		return
 	}
 	c.endRun(reason)
-	v := Vacancy{End: journal.EndFailed, RecordedAt: f.view.time, NeededSince: c.Vacancy().NeededSince}
+	end := journal.EndFailed
 	switch {
 	case journal.IsFailure(reason):
 		f.countFailure(c, c.Term.Candidate+" "+truncate(strings.TrimSpace(reason)))
 		f.blameHolder(c, reason)
-	case reason == reasonLockLost && c.Term.Released && c.Vacancy().End == "":
-		v.End = journal.EndLapsed
+	case reason == reasonLockLost && c.Term.Released && c.vacancy().End == "":
+		end = journal.EndLapsed
 	default:
 		return
 	}
-	if c.Vacancy().StoppedBy.IsZero() {
-		c.mutableHandover().Vacancy = new(v)
+	if c.vacancy().StoppedBy.IsZero() {
+		c.mutableHandover().Vacancy = &Vacancy{End: end, RecordedAt: f.view.time, NeededSince: c.vacancy().NeededSince}
 	}
 }
 
@@ -78,7 +78,7 @@ func (f *recordApplier) countFailure(c *Component, report string) {
 func (f *recordApplier) noteRevokeReason(d *journal.Revoke) {
 	c := f.component
 	f.noteStopReason(c, d.Reason)
-	if d.Lease != nil && f.group.has(feature.Failures) && !c.Term.Released && c.Vacancy().End != journal.EndReleased {
+	if d.Lease != nil && f.group.has(feature.Failures) && !c.Term.Released && c.vacancy().End != journal.EndReleased {
 		f.countFailure(c, "")
 		if f.group.isCrash(c.Term, d) {
 			f.blameHolder(c, "lost its lease soon after its start")
@@ -95,7 +95,7 @@ func (c *Component) endFailureSeries() {
 
 // hasReportedLoss reports whether the gap has begun with a holder's report of a failure or of a lost lease.
 func (f *recordApplier) hasReportedLoss() bool {
-	c, v := f.component, f.component.Vacancy()
+	c, v := f.component, f.component.vacancy()
 	isLost := v.End == journal.EndLapsed && v.StoppedBy.IsZero() && c.Term.Released
 	return f.group.has(feature.Failures) && (v.End == journal.EndFailed || isLost)
 }
@@ -126,7 +126,7 @@ func (c *Component) describeOutage(since time.Time) string {
 	if isLoop {
 		text = fmt.Sprintf("%d terms in a row have failed since %s", s.Count, formatTime(s.Since))
 	}
-	if s != nil && s.Report != "" && (isLoop || c.Vacancy().End == journal.EndFailed) {
+	if s != nil && s.Report != "" && (isLoop || c.vacancy().End == journal.EndFailed) {
 		text += "; " + s.Report
 	}
 	return text

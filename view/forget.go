@@ -69,12 +69,9 @@ func (f *recordApplier) beginGroup() {
 // noteUse starts the times of what a record is about. Alerts, writes and observations
 // don't count, since each restart of journald may bring some.
 func (f *recordApplier) noteUse(verdict Verdict) {
-	if f.group.forgetAfter == 0 {
-		return
-	}
 	g, now := f.group, timestampOf(f.view.time)
 	_, isWatch := f.record.Event.Data.(*journal.Watch)
-	counts := verdict == Applied && !isWatch && f.record.Event.Role() != journal.RoleProjector
+	counts := verdict == Applied && !isWatch && f.role != journal.RoleProjector
 	if counts {
 		g.Used = now
 	}
@@ -106,7 +103,7 @@ func (f *recordApplier) noteUse(verdict Verdict) {
 // mayBeOfForgottenSession reports whether a service's grant is so late that the end of its session may be forgotten.
 func (f *recordApplier) mayBeOfForgottenSession(d *journal.Grant) bool {
 	e := &f.record.Event
-	return f.group.forgetAfter != 0 && f.component.Epoch == 0 && d.Decision == nil && e.Role() != journal.RoleObserver &&
+	return f.group.forgetAfter != 0 && f.component.Epoch == 0 && d.Decision == nil && f.role != journal.RoleObserver &&
 		!e.Time.IsZero() && f.view.time.Sub(e.Time) > f.group.forgetAfter
 }
 

@@ -96,11 +96,14 @@ func (t *Term) StoppedAt() time.Time { return t.Stopped.timeOrZero() }
 
 // Vacancy returns how the component has lost its leader. It is zero if nothing
 // is known beyond Component.LeaderlessSince.
-func (c *Component) Vacancy() Vacancy {
+func (c *Component) Vacancy() Vacancy { return *c.vacancy() }
+
+// vacancy is only for reading.
+func (c *Component) vacancy() *Vacancy {
 	if c.Handover == nil || c.Handover.Vacancy == nil {
-		return Vacancy{}
+		return &noVacancy
 	}
-	return *c.Handover.Vacancy
+	return c.Handover.Vacancy
 }
 
 // beginWork notes that the holder of the open term works from a time on.
@@ -152,7 +155,7 @@ func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
 		return
 	}
 	c.Term.Stopped, c.LeaderlessSince = 0, time.Time{}
-	if hasLapsed && c.Vacancy().End == journal.EndReleased {
+	if hasLapsed && c.vacancy().End == journal.EndReleased {
 		c.Handover.Vacancy = nil
 	}
 }
@@ -161,7 +164,7 @@ func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
 // ended in order, and now get a candidate again.
 func (f *recordApplier) noteFirstCandidate(components []string) {
 	for _, name := range components {
-		if c := f.group.Components[name]; c != nil && !c.HasCandidates() && c.Vacancy().End == journal.EndReleased {
+		if c := f.group.Components[name]; c != nil && !c.HasCandidates() && c.vacancy().End == journal.EndReleased {
 			c.Handover.Vacancy.NeededSince = f.view.time
 		}
 	}
@@ -178,7 +181,7 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 		if c.Term.Incarnation == k.Incarnation {
 			f.noteStopReason(c, reason)
 		}
-		if f.group.has(feature.Downtime) && c.Vacancy().End == "" && c.Vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
+		if f.group.has(feature.Downtime) && c.vacancy().End == "" && c.vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
 			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time}
 		}
 	}
@@ -201,7 +204,7 @@ func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
 // holder. One that can't work leaves a gap, although it keeps the lock.
 func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	c := f.component
-	if !f.group.has(feature.Downtime) || f.record.Event.Role() != journal.RoleObserver {
+	if !f.group.has(feature.Downtime) || f.role != journal.RoleObserver {
 		return
 	}
 	c.Term.mutableNotes().UnfitStandbys = d.UnfitStandbys
@@ -233,9 +236,9 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	if f.isVacancyKnown(d) {
 		return
 	}
-	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.Vacancy().StoppedBy, NeededSince: c.Vacancy().NeededSince}
+	v := Vacancy{End: d.End, RecordedAt: f.view.time, StoppedBy: c.vacancy().StoppedBy, NeededSince: c.vacancy().NeededSince}
 	if d.Decision != nil && c.Term.HasLapsed() && f.group.has(feature.Accounts) {
-		v.RecordedAt = cmp.Or(c.Vacancy().RecordedAt, v.RecordedAt) // the revoke has only waited for a successor
+		v.RecordedAt = cmp.Or(c.vacancy().RecordedAt, v.RecordedAt) // the revoke has only waited for a successor
 	}
 	if d.Lease != nil && !c.Term.HasLapsed() && !c.Term.Released {
 		v.StoppedBy = f.occurredAt
@@ -243,11 +246,11 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 			v.StoppedBy = minTime(v.StoppedBy, d.Lease.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC())
 		}
 	}
-	if c.Vacancy().End == journal.EndUnmeasured { // the holder had stopped before, with the lock
+	if c.vacancy().End == journal.EndUnmeasured { // the holder had stopped before, with the lock
 		v.End, v.StoppedBy = journal.EndUnmeasured, time.Time{}
 	}
 	hasLetGo := d.Reason == reasonShutdown || (c.Term.Released && f.group.Policy.Election == policy.Managed)
-	if (v.End == "" && d.Lease == nil && hasLetGo) || c.Vacancy().End == journal.EndReleased {
+	if (v.End == "" && d.Lease == nil && hasLetGo) || c.vacancy().End == journal.EndReleased {
 		v.End = journal.EndReleased
 		if !c.Term.HasLapsed() || !f.group.has(feature.Failures) { // a lapse is still dated by the last renewal
 			v.StoppedBy = time.Time{}
@@ -271,7 +274,7 @@ func (f *recordApplier) isVacancyKnown(d *journal.Revoke) bool {
 			return true // neither a release nor the report of a crash makes a lapse an orderly end
 		}
 	}
-	return (c.Term.Began == 0 && !c.Vacancy().StoppedBy.IsZero()) || (f.hasReportedLoss() && d.End != journal.EndDeleted)
+	return (c.Term.Began == 0 && !c.vacancy().StoppedBy.IsZero()) || (f.hasReportedLoss() && d.End != journal.EndDeleted)
 }
 
 // LateGap is a gap that an observer has found after the next term was recorded.
@@ -364,7 +367,7 @@ func (c *Component) needsLeader() bool {
 	case c.FromObserver():
 		return c.Leader() != nil || c.Handover.Vacancy != nil
 	}
-	return c.Leader() != nil || len(c.candidates) > 0 || c.Vacancy().End == journal.EndFailed || c.Vacancy().IsCleared
+	return c.Leader() != nil || len(c.candidates) > 0 || c.vacancy().End == journal.EndFailed || c.vacancy().IsCleared
 }
 
 // noteCleared keeps a component without candidates in need of a leader, although a revoke has removed its address.
@@ -400,7 +403,7 @@ func (g *Group) isSuccessorOverdue(c *Component) bool {
 			return false
 		}
 	}
-	switch c.Vacancy().End {
+	switch c.vacancy().End {
 	case journal.EndReleased:
 		return c.HasCandidates()
 	case journal.EndFinished, journal.EndAbandoned:
@@ -420,7 +423,7 @@ func (f *recordApplier) endElection() {
 	}
 	h := c.mutableHandover()
 	h.EndedAt = maxTime(f.occurredAt, c.LeaderlessSince)
-	if c.Vacancy().End == journal.EndFinished && !c.LeaderlessSince.IsZero() {
+	if c.vacancy().End == journal.EndFinished && !c.LeaderlessSince.IsZero() {
 		h.EndedAt = c.LeaderlessSince // the wait for a successor was no downtime
 	}
 	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, nil, ""
@@ -442,10 +445,10 @@ func (f *recordApplier) reopen(c *Component) {
 // its last holder has taken the lock along.
 func (d *decider) endFinishedElection() {
 	c := d.component
-	if c.Vacancy().End != journal.EndFinished || c.Term != nil || c.Leader() == nil || !d.group.UnobservedSince(c).IsZero() {
+	if c.vacancy().End != journal.EndFinished || c.Term != nil || c.Leader() == nil || !d.group.UnobservedSince(c).IsZero() {
 		return
 	}
-	if d.deadlinePassed(c.Vacancy().RecordedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) {
+	if d.deadlinePassed(c.vacancy().RecordedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) {
 		d.decidedEvents = []journal.Data{&journal.Withdraw{
 			Session: c.Leader().Session, Reason: "its last holder has finished", Ends: true, Decision: &journal.Decision{},
 		}}
@@ -457,7 +460,7 @@ func (d *decider) endFinishedElection() {
 // takes the lock or ends its election.
 func (d *decider) updateLockAbandonedAlert() {
 	c := d.component
-	if c.Vacancy().End != journal.EndAbandoned || c.LeaderlessSince.IsZero() {
+	if c.vacancy().End != journal.EndAbandoned || c.LeaderlessSince.IsZero() {
 		d.clearAlert(alertLockAbandoned, "somebody leads, or the election has ended", 0)
 		return
 	}

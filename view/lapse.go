@@ -11,7 +11,7 @@ import (
 
 // isLapse reports whether a note is journald's own word on the lease of a managed term.
 func (f *recordApplier) isLapse(d *journal.Watch) bool {
-	return f.group.has(feature.Accounts) && d.Vacant != "" && d.Sequence != 0 && f.record.Event.Role() == journal.RoleProjector
+	return f.group.has(feature.Accounts) && d.Vacant != "" && d.Sequence != 0 && f.role == journal.RoleProjector
 }
 
 // applyLapse ends the work of the term with the epoch d.Sequence at its last renewal (rule Lapse).

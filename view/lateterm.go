@@ -120,7 +120,7 @@ func (f *recordApplier) mayBeOfLateTerm() bool {
 	if f.group.Policy.Election == policy.Managed || len(c.Terms) == 0 || f.statedTime() > c.Terms[len(c.Terms)-1] {
 		return false
 	}
-	role, h := f.record.Event.Role(), c.handoverState()
+	role, h := f.role, c.handoverState()
 	return !h.FromObserver && h.ObservedLock == nil && !h.LockHasNames && role != journal.RoleObserver && role != journal.RoleProjector
 }
 

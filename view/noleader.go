@@ -115,7 +115,7 @@ func (d *decider) leaderlessSince() time.Time {
 	}
 
 	// There may have been a leader while the election was not observed.
-	return maxTime(maxTime(since, c.Vacancy().NeededSince), d.group.lastUnobservedTime(c))
+	return maxTime(maxTime(since, c.vacancy().NeededSince), d.group.lastUnobservedTime(c))
 }
 
 // hasLapsedBeforeWork reports whether the gap is older than the open term, whatever confirm has arrived since.

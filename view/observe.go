@@ -24,7 +24,7 @@ import (
 // Observations and the results of journald's own writes can reach the journal
 // in either order. The backend's revision tells which of them is newer.
 func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
-	if f.component != nil && f.group.has(feature.Causes) && d.Cause != nil && f.record.Event.Role() == journal.RoleObserver {
+	if f.component != nil && f.group.has(feature.Causes) && d.Cause != nil && f.role == journal.RoleObserver {
 		f.applyCause(d.Cause)
 	}
 	if f.component != nil && f.group.has(feature.ObserverNotes) && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {

@@ -89,7 +89,7 @@ type reportedClock struct {
 func (f *recordApplier) dateRecord() (r reportedClock) {
 	e := &f.record.Event
 	_, isWatch := e.Data.(*journal.Watch) // a term that is adopted from a target is never backdated
-	switch role := e.Role(); {
+	switch role := f.role; {
 	case isWatch || !f.group.has(feature.ObservedElections):
 		return r
 	case role == journal.RoleObserver || !f.group.has(feature.Downtime):
@@ -128,7 +128,7 @@ func (f *recordApplier) earliestReport(previous *senderClock) time.Time {
 	if isGrant && isObserved && followsJoin && (c.Term == nil || !c.FromObserver()) {
 		return f.view.time
 	}
-	lost := c.Vacancy().StoppedBy
+	lost := c.vacancy().StoppedBy
 	if l := c.observedLock(); l != nil {
 		lost = maxTime(lost, l.LapsedAt)
 	}

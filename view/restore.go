@@ -23,7 +23,7 @@ const RestoreReason = "the journal was restored from a backup"
 // endLostTime ends that state if the current record gives news of its component, and reports whether it has.
 func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	c := f.component
-	if f.record.Sequence < journal.MinRestored || c == nil || !c.IsFromBackup() {
+	if c == nil || !c.IsFromBackup() {
 		return false
 	}
 	if (verdict != Applied && verdict != Duplicate) || !c.isNews(f.record.Event.Data) {

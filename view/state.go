@@ -295,13 +295,6 @@ type unconfirmedCandidate struct {
 	TermEndSequence uint64 `json:"ended,omitzero"` // record that ended its term
 }
 
-// lastConfirmAttempt is the highest number of a candidate's attempts to confirm
-// its address in a session.
-type lastConfirmAttempt struct {
-	Candidate string `json:"candidate"`
-	Attempt   uint64 `json:"attempt"`
-}
-
 // Yield is an order to the leader to give up its term.
 type Yield struct {
 	Sequence uint64    `json:"sequence"`
@@ -535,6 +528,7 @@ func (c *Component) handoverState() *Handover {
 //nolint:gochecknoglobals // never written; copies of these large values would slow down each record
 var (
 	noHandover Handover
+	noVacancy  Vacancy
 	noNotes    TermNotes
 )
 

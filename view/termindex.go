@@ -191,7 +191,10 @@ func (g *Group) ComponentsOf(candidate string) []*Component { return g.component
 
 // componentsOf returns the components that a candidate leads or may lead.
 func (g *Group) componentsOf(candidate string) []*Component {
-	var components []*Component
+	return g.appendComponentsOf(nil, candidate)
+}
+
+func (g *Group) appendComponentsOf(components []*Component, candidate string) []*Component {
 	if k := g.Candidates[candidate]; k != nil {
 		for _, name := range k.Components {
 			if c := g.Components[name]; c != nil {

@@ -46,7 +46,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 		return f.result(Stale, "it is so old that its session may be forgotten; check the sender's clock")
 	}
 
-	observed := f.group.has(feature.ObservedElections) && f.record.Event.Role() == journal.RoleObserver
+	observed := f.group.has(feature.ObservedElections) && f.role == journal.RoleObserver
 	if f.group.has(feature.TermOrder) && !observed && d.Decision == nil {
 		return f.applyReportedGrant(d)
 	}
@@ -121,7 +121,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		f.beginWork(c, term.Since)
 	}
 	f.reopen(c)
-	if f.group.has(feature.Downtime) && f.view.time.Sub(term.Since) > clockTolerance {
+	if f.group.has(feature.Downtime) && !term.Since.Equal(f.view.time) && f.view.time.Sub(term.Since) > clockTolerance {
 		term.mutableNotes().RecordedAt = f.view.time
 	}
 	f.affectedComponents = f.group.appendSharingCandidates(f.affectedComponents, c)
@@ -166,6 +166,9 @@ func (f *recordApplier) recordTermStart() {
 	c := f.component
 	wasFlapping := c.isFlapping(f.group, f.view.time)
 	limit := timestampsToKeep(f.group.Policy.Flapping + 1)
+	if len(c.Terms) == 2 { // a component with a third term gets more
+		c.Terms = slices.Grow(c.Terms, 6)
+	}
 	c.Terms = keepNewest(append(c.Terms, timestampOf(c.Term.Since)), limit)
 	if !wasFlapping && c.isFlapping(f.group, f.view.time) {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
@@ -293,7 +296,7 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	}
 
 	t := c.Term
-	newer := recordConfirmAttempt(&t.Attempts, t.Candidate, d)
+	newer := f.view.attempts.record(&t.Attempts, t.Candidate, d)
 	if d.Candidate != t.Candidate {
 		return f.rejectStaleConfirm(d, newer, "the session is held by "+t.Candidate)
 	}
@@ -346,7 +349,7 @@ func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) judgement {
 	if s == nil || !s.hadTerm() {
 		return f.result(UnknownSession, "the session was never granted")
 	}
-	return f.rejectStaleConfirm(d, recordConfirmAttempt(&s.Attempts, s.Candidate, d), "the session has ended")
+	return f.rejectStaleConfirm(d, f.view.attempts.record(&s.Attempts, s.Candidate, d), "the session has ended")
 }
 
 // rejectStaleConfirm rejects a confirmation. If it is not a repeated one, it
@@ -357,28 +360,6 @@ func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why s
 			fmt.Sprintf("%s confirmed session %s, but %s", d.Candidate, d.Session, why))
 	}
 	return f.result(Stale, why)
-}
-
-// recordConfirmAttempt stores the attempt number of a candidate's confirmation,
-// and reports whether it is the highest one in this session. The leader's
-// number is always kept, even if many others try to confirm its session.
-func recordConfirmAttempt(attempts *[]lastConfirmAttempt, holder string, d *journal.Confirm) bool {
-	for i := range *attempts {
-		if a := &(*attempts)[i]; a.Candidate == d.Candidate {
-			newer := d.Attempt > a.Attempt
-			a.Attempt = max(a.Attempt, d.Attempt)
-			return newer
-		}
-	}
-
-	name := d.Candidate
-	if name == holder {
-		name = holder // share the term's copy of the string to save memory
-	} else if len(*attempts) >= maxShortListLength {
-		return false
-	}
-	*attempts = append(*attempts, lastConfirmAttempt{Candidate: name, Attempt: d.Attempt})
-	return true
 }
 
 // setIntent sets the leader info that the targets must show, and marks them for
@@ -515,7 +496,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		ended = minTime(cmp.Or(d.Lease.Proven, d.Lease.Renewed), f.view.time)
 	}
 	if f.group.has(feature.Downtime) {
-		if f.record.Event.Role() == journal.RoleObserver {
+		if f.role == journal.RoleObserver {
 			c.forgetStopAfter(f.latestOwnStop(ended), d.Lease != nil)
 		}
 		f.stopWork(c, ended)
@@ -633,12 +614,12 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 	}
 
 	f.setIntent(nil)
-	if c.Vacancy().IsCleared {
+	if c.vacancy().IsCleared {
 		c.Handover.Vacancy.IsCleared = false
 	}
 	// The projector withdraws leader info only when a guarded system has
 	// stopped (rule SystemStopped).
-	c.Intent.Ended = f.record.Event.Role() == journal.RoleProjector
+	c.Intent.Ended = f.role == journal.RoleProjector
 
 	isFinishedJob := c.Intent.Ended && policy.IsTemporary(c.Name)
 	if d.Ends || (c.Term == nil && (c.FromObserver() || isFinishedJob)) {

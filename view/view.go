@@ -96,9 +96,10 @@ type View struct {
 	lastProjectorRecord uint64
 	transfers           pendingTransfers
 
-	queue   workQueue     // components and groups to which the rules must be applied
-	applier recordApplier // state for the current record, allocated only once
-	hashes  hashCache
+	queue    workQueue     // components and groups to which the rules must be applied
+	applier  recordApplier // state for the current record, allocated only once
+	hashes   hashCache
+	attempts attemptLists
 
 	spareEvidence *evidence // empty, and saves each grant its allocation
 }
@@ -173,9 +174,9 @@ func (v *View) applyToGroup(r *journal.Record, result *Result) {
 	f := v.newRecordApplier(r)
 	var j judgement
 	switch {
-	case f.group.has(feature.TermOrder) && f.isRelayed():
+	case f.role == journal.RoleProjector && f.group.has(feature.TermOrder) && f.isRelayed():
 		j = f.result(Duplicate, "it repeats a decision for clients of 0.2.0 and older")
-	case v.isRepeatedEvent(f):
+	case f.isDeduplicatedByID() && v.isRepeatedEvent(f):
 		j = f.result(Duplicate, "the same event of the same source came before")
 	default:
 		clock := f.dateRecord()
@@ -192,18 +193,22 @@ func (v *View) applyToGroup(r *journal.Record, result *Result) {
 		f.raisesGroupVersion = f.raisesGroupVersion || hasCountedThere
 	}
 	// A void or repeated record doesn't prove that its writer is still acting.
-	if result.Verdict != Void && result.Verdict != Duplicate {
+	if f.role == journal.RoleProjector && result.Verdict != Void && result.Verdict != Duplicate {
 		v.noteProjectorRecord(r)
 	}
 	f.group.queue.countVoid(r, result.Verdict)
 
-	result.KnownAgain = f.endLostTime(result.Verdict)
-	if result.Verdict == Duplicate && result.KnownAgain {
+	result.KnownAgain = r.Sequence >= journal.MinRestored && f.endLostTime(result.Verdict)
+	if result.KnownAgain && result.Verdict == Duplicate {
 		result.Reason = "the backup has this already, and now it is known to hold after the restore"
 	}
-	f.noteUse(result.Verdict)
+	if f.group.forgetAfter != 0 {
+		f.noteUse(result.Verdict)
+	}
 	f.finishRecord()
-	f.dropForgotten()
+	if f.group.isForgotten || f.component.IsForgotten() {
+		f.dropForgotten()
+	}
 	result.Concerned = f.affectedComponents
 	result.Anomaly = f.hasAnomaly
 	result.OccurredAt = f.occurredAt
@@ -221,14 +226,23 @@ func (v *View) noteProjectorRecord(r *journal.Record) {
 // method for each kind of event. That method changes the state and notes the
 // consequences in the fields below, which finishRecord then acts on.
 type recordApplier struct {
+	recordEffects
+
 	view      *View
 	record    *journal.Record
+	role      journal.Role // of the record's source
 	group     *Group
 	component *Component // nil if the record is about the whole group
 
 	occurredAt time.Time // time of the change that the record reports
-	seen       uint64    // that of a decision in a batch, if the decision counts
 	lateGap    *LateGap  // see [Result.LateGap]
+
+	affectedComponents []*Component // the decision rules run again for these after the record
+}
+
+// recordEffects has no pointers, so that it is cheap to reset for each record.
+type recordEffects struct {
+	seen uint64 // that of a decision in a batch, if the decision counts
 
 	createdComponent   bool // the record is the first one about the component
 	raisesGroupVersion bool // the record changed the input of the group's decisions
@@ -236,12 +250,8 @@ type recordApplier struct {
 	refusedSession     bool // the record is the first one about its session, which gets no term
 	hasAnomaly         bool // the record has shown an anomaly
 
-	// The following fields select the parts of the group for which the decision
-	// rules run again after the record.
-
-	groupNeedsEvaluation        bool         // the group itself
-	affectedComponents          []*Component // these components
-	allComponentsNeedEvaluation bool         // all components of the group
+	groupNeedsEvaluation        bool // the decision rules run again for the group itself
+	allComponentsNeedEvaluation bool // and for all of its components
 }
 
 // Lookup returns the group and the component that a record is about, before it
@@ -266,12 +276,13 @@ func (v *View) Lookup(r *journal.Record) (*Group, *Component) {
 // newRecordApplier prepares the recordApplier for a record. It creates the
 // group and the component if they don't exist.
 func (v *View) newRecordApplier(r *journal.Record) *recordApplier {
-	g, c := v.Lookup(r)
+	v.Lookup(r)
 	f := &v.applier
-	clear(f.affectedComponents)
-	affected := f.affectedComponents[:0]
-	*f = recordApplier{}
-	f.view, f.record, f.group, f.component, f.occurredAt, f.affectedComponents = v, r, g, c, v.time, affected
+	if len(f.affectedComponents) > 1 { // the first is soon overwritten
+		clear(f.affectedComponents)
+	}
+	f.affectedComponents = f.affectedComponents[:0]
+	f.recordEffects, f.view, f.record, f.role, f.occurredAt, f.lateGap = recordEffects{}, v, r, r.Event.Role(), v.time, nil
 
 	if f.group == nil {
 		f.group = newGroup(r.Event.Group)
@@ -464,13 +475,17 @@ func (f *recordApplier) finishRecord() {
 func (f *recordApplier) refreshComponent(c *Component) {
 	c.isCachedHashValid = false
 	f.noteChange(c)
-	f.group.index.updateStoppingLeaders(c)
+	if c.Handover != nil {
+		f.group.index.updateStoppingLeaders(c)
+	}
 	c.updateLeaderless(f.group, f.view.time)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
 		c.Handover.Dropped = f.group.droppedTransfer(c, f.view.time)
 		c.Handover.Transfer = nil
 	}
-	f.view.queue.add(f.group, c)
+	if !c.inWorkQueue {
+		f.view.queue.add(f.group, c)
+	}
 }
 
 // isTransferObsolete reports whether the transfer stored with a component has
@@ -490,15 +505,12 @@ func (f *recordApplier) isTransferObsolete(c *Component) bool {
 // queueComponentsOfCandidate queues the components that a candidate leads or
 // may lead.
 func (f *recordApplier) queueComponentsOfCandidate(k *Candidate) {
-	f.affectedComponents = append(f.affectedComponents, f.group.componentsOf(k.Name)...)
+	f.affectedComponents = f.group.appendComponentsOf(f.affectedComponents, k.Name)
 }
 
 // isRepeatedEvent reports whether the group recently had an event with the same
 // id (rule RepeatedEvent). If not, it remembers the id.
 func (v *View) isRepeatedEvent(f *recordApplier) bool {
-	if !f.isDeduplicatedByID() {
-		return false
-	}
 	// From version 4 of the rules on an id is remembered with its principal. That of
 	// another principal is no repeat, unless a released client would take it for one.
 	g, e := f.group, &f.record.Event

@@ -71,7 +71,8 @@ func (q *workQueue) add(g *Group, c *Component) {
 		g.queue.isGroupQueued, g.queue.groupQueuedAt = true, q.now
 	default:
 		c.inWorkQueue = true
-		heap.Push(&g.queue.components, queued{c, timestampOf(q.now)})
+		g.queue.components = append(g.queue.components, queued{c, timestampOf(q.now)}) // heap.Push would allocate
+		heap.Fix(&g.queue.components, len(g.queue.components)-1)
 	}
 	q.groups[g] = struct{}{}
 }
