@@ -20,6 +20,9 @@ func (m timestamp) timeOrZero() time.Time {
 // MarshalText returns the time in RFC 3339.
 func (m timestamp) MarshalText() ([]byte, error) { return m.time().MarshalText() }
 
+// AppendText saves the JSON encoder an allocation for each time in a hash or a snapshot.
+func (m timestamp) AppendText(b []byte) ([]byte, error) { return m.time().AppendText(b) }
+
 // UnmarshalText reads a time in RFC 3339.
 func (m *timestamp) UnmarshalText(text []byte) error {
 	var t time.Time
