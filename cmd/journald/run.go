@@ -239,6 +239,10 @@ func (o *runCommand) run(ctx context.Context) error {
 		o.logger.Info("the command is not run", "reason", err)
 		return nil
 	}
+	if o.isJob && exitCode(ctx, err) == exitTerminated { // unlike a standby, it has not done its work
+		o.logger.Warn("the command was not run, since a signal has ended the wait")
+		return errors.Join(commandExit(exitTerminated), errReported)
+	}
 	return err
 }
 

@@ -47,6 +47,11 @@ func TestWait(t *testing.T) {
 	require.Contains(t, u.run(4, "run shop/job --name b --wait 2s -- true"), "a still holds the lock")
 	u.run(3, "run shop/job --wait 1s --server http://"+testenv.FreeAddresses(t, 1)[0]+" -- true")
 
+	c := u.start("run shop/job --name stopped --wait 5m -- true")
+	u.await("get candidates", "stopped")
+	c.signal(syscall.SIGTERM)
+	require.Equal(t, 143, c.says("the command was not run").exit())
+
 	b := u.start("run shop/job --name b --wait 5m -- echo ran")
 	a.signal(syscall.SIGTERM)
 	require.Zero(t, b.says("ran").exit())
