@@ -26,8 +26,8 @@ func (g *Group) settleTime() time.Duration {
 	return min(maxSettleTime, time.Duration(g.Policy.LeaderlessAfter))
 }
 
-// isLoop takes one more lapse than reported failures, since one outage may end two leases.
-func (s *failureSeries) isLoop() bool {
+// IsLoop takes one more lapse than reported failures, since one outage may end two leases.
+func (s *failureSeries) IsLoop() bool {
 	return s != nil && (s.Count > 2 || (s.Count == 2 && s.Report != ""))
 }
 
@@ -103,7 +103,7 @@ func (f *recordApplier) hasReportedLoss() bool {
 // crashLoopSince returns the start of the crash loop that counts for rule NoLeader, or zero.
 func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
 	g, c, s := d.group, d.component, d.component.handoverState().Failures
-	if !s.isLoop() || !c.needsLeader() {
+	if !s.IsLoop() || !c.needsLeader() {
 		return time.Time{}
 	}
 	if t := c.Term; t != nil && t.Epoch != s.Epoch && t.Began != 0 {
@@ -122,7 +122,7 @@ func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
 // describeOutage returns the reason of the alert NoLeader.
 func (c *Component) describeOutage(since time.Time) string {
 	s, text := c.handoverState().Failures, "nobody has led since "+formatTime(since)
-	isLoop := s.isLoop() && since.Before(s.Last)
+	isLoop := s.IsLoop() && since.Before(s.Last)
 	if isLoop {
 		text = fmt.Sprintf("%d terms in a row have failed since %s", s.Count, formatTime(s.Since))
 	}

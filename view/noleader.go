@@ -63,7 +63,7 @@ const lateReportsWithin = 2 * time.Second
 func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	c, v := d.component, d.component.Vacancy()
 	isManaged := d.group.Policy.Election == policy.Managed
-	if s := c.handoverState().Failures; s.isLoop() && s.Last.Equal(v.RecordedAt) {
+	if s := c.handoverState().Failures; s.IsLoop() && s.Last.Equal(v.RecordedAt) {
 		v.RecordedAt = time.Time{} // the report was prompt, and the loop has made the alert overdue
 	}
 	complete := maxTime(v.RecordedAt, d.liveness.ResumedAt).Add(lateReportsWithin)

@@ -99,6 +99,27 @@ func TestAllClearNamesTheLeaderAndTheDowntime(t *testing.T) {
 	require.Regexp(t, `^alert NoLeader is resolved\. web-2 has led since .* Nobody led for `, resolved.Text)
 }
 
+func TestAllClearCoversAWholeCrashLoop(t *testing.T) {
+	t.Parallel()
+	hook := newReceiver(t, "hook", config.Webhook)
+	hook.Events = []string{config.AlertEvents}
+	c := settings(t, hook)
+	c.Defaults.Policy.LeaderlessAfter = policy.Duration(2 * time.Second)
+	i := start(t, c)
+	crash := func(name string) {
+		i.publish(event("demo", "web", grant(name)), event("demo", "web", confirm(name)), event("demo", "web", revoke(name, "failed: a bug")))
+	}
+	crash("web-1")
+	crash("web-2")
+	hook.accepted(1)
+	crash("web-3")
+	i.elect("demo", "web-4")
+
+	resolved := hook.accepted(2)[1]
+	require.GreaterOrEqual(t, resolved.Downtime, 2.0)
+	require.Contains(t, resolved.Text, "With the 3 terms that had failed in a row, the whole outage lasted ")
+}
+
 func TestFailureIsToldOnce(t *testing.T) {
 	t.Parallel()
 	hook := newReceiver(t, "hook", config.Webhook)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/why"
@@ -33,6 +34,12 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
 		default:
 			n.explain(answer)
+		}
+	}
+	if n.Kind == kindResolved && n.Leader != "" {
+		if terms, outage := tracker.CrashLoopBefore(f.timeline.View().Component(n.Group, n.Component)); terms > 0 {
+			n.Downtime = outage.Seconds()
+			n.why += fmt.Sprintf(" With the %d terms that had failed in a row, the whole outage lasted %s.", terms, words.Duration(outage))
 		}
 	}
 	n.Text, n.Link = n.why, f.opts.Settings.page()+"?"+place.Encode()

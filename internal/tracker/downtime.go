@@ -63,6 +63,19 @@ func (r *Reader) Downtime() *Downtime {
 	return d
 }
 
+// CrashLoopBefore returns the number of terms that have failed in a row just before the present leader, or 0.
+// Since none of them got work done, the outage lasts from the first failure to the start of that leader.
+func CrashLoopBefore(c *view.Component) (terms int, outage time.Duration) {
+	if c.Term == nil || c.Term.Began == 0 || c.Term.Stopped != 0 || c.Handover == nil || !c.Handover.Failures.IsLoop() {
+		return 0, 0
+	}
+	s := c.Handover.Failures
+	if n := c.Term.Notes; n != nil && n.Wait != nil && n.Wait.Start().After(c.Term.Since) {
+		return 0, 0 // the leader has had a downtime of its own since
+	}
+	return s.Count, c.LeaderlessUntil(c.Term.Since).Sub(s.Since)
+}
+
 // WasObservedAt reports whether a time is more than the first sight of the present leader.
 func (r *Reader) WasObservedAt(at time.Time) bool {
 	isNextBegin := r.Component.Term != nil && r.Component.Term.Since.Equal(at)
