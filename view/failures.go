@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,12 +67,19 @@ func (f *recordApplier) countFailure(c *Component, report string) {
 	if h.Failures != nil && h.Failures.Epoch == t.Epoch {
 		return
 	}
-	if h.Failures == nil || t.workTime() >= f.group.settleTime() {
+	if h.Failures == nil || t.workTime() >= f.group.settleTime() || f.group.wasBlindSince(c, h.Failures.Last) {
 		h.Failures = &failureSeries{Since: t.StoppedAt()}
 	}
 	s := h.Failures
 	s.Last, s.Epoch, s.Report = t.StoppedAt(), t.Epoch, report
 	s.Count++
+}
+
+// wasBlindSince reports whether a leader may have lasted without being seen. Of a term that
+// meets an observer's outage only a part is known, so it would look shorter than it was.
+func (g *Group) wasBlindSince(c *Component, since time.Time) bool {
+	return g.IsOnlyObserved(c) && (len(g.Unobserved) > 0 ||
+		slices.ContainsFunc(g.UnobservedPeriods(c), func(i Interruption) bool { return i.Until.After(maxTime(i.Since, since)) }))
 }
 
 // noteRevokeReason takes the reason of the open term's revoke.
@@ -113,7 +121,8 @@ func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
 		}
 	}
 	// A term that works may be the recovery, so the alert does not become due during it.
-	if isLeaderless || isAlertActive(c.Alerts, alertNoLeader) || s.Last.Sub(s.Since) >= time.Duration(g.Policy.LeaderlessAfter) {
+	observed := s.Last.Sub(maxTime(s.Since, g.lastUnobservedTime(c)))
+	if isLeaderless || isAlertActive(c.Alerts, alertNoLeader) || observed >= time.Duration(g.Policy.LeaderlessAfter) {
 		return s.Since
 	}
 	return time.Time{}

@@ -44,3 +44,33 @@ func TestNoLeaderWhileUnobserved(t *testing.T) {
 	now = now.Add(time.Minute)
 	require.Equal(t, []string{"alert"}, decide())
 }
+
+// rule CrashLoop
+func TestTermThatMeetsAnInterruptionMakesNoCrashLoop(t *testing.T) {
+	for isInterrupted, alerts := range map[bool]int{false: 1, true: 0} {
+		v, now := view.New(), epoch
+		add := func(component string, data journal.Data) {
+			e := journal.Event{Source: "observer/etcd", Group: "g", Component: component, Time: now, Data: data}
+			v.Apply(&journal.Record{Sequence: v.Sequence() + 1, Time: now, Event: e})
+		}
+		lead := func(name string) {
+			add("c", &journal.Grant{Candidate: name, Session: name})
+			add("c", &journal.Confirm{Candidate: name, Session: name, Address: name, Attempt: 1})
+		}
+		add("", &journal.Takeover{Instance: "p", Rules: view.Rules})
+		for _, name := range []string{"a", "b", "c"} {
+			lead(name)
+			lastSeen := now.Add(time.Second)
+			if name == "c" && isInterrupted {
+				now = now.Add(time.Minute)
+				add("", &journal.Watch{Target: "etcd", Gap: true, Since: lastSeen})
+				add("", &journal.Watch{Target: "etcd", Gap: true, Since: lastSeen, Until: now})
+			}
+			now = now.Add(25 * time.Second)
+			add("c", &journal.Revoke{Session: name, Reason: "expired", End: journal.EndLapsed, Lease: &journal.LeaseEnd{Renewed: lastSeen}})
+		}
+		lead("d")
+		require.Len(t, v.Decide(now.Add(8*time.Second), emptyLiveness(), neverBusy), alerts)
+		require.Equal(t, !isInterrupted, v.Component("g", "c").Handover.Failures.IsLoop())
+	}
+}
