@@ -31,6 +31,9 @@ const (
 	// alertWithin is the delay of an alert, and of its end.
 	alertWithin = 2 * time.Second
 
+	// logEvery is the time between two lines of a worker, so its work ends up to that long after the last one.
+	logEvery = 100 * time.Millisecond
+
 	compareEvery = 100 * time.Millisecond
 )
 
@@ -345,7 +348,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	}
 	outage := slices.IndexFunc(outages, near.meets)
 	works := func(name string) bool {
-		return slices.ContainsFunc(t.holdings, func(h *holding) bool { return h.meets(near) && h.isNamed(name) })
+		return slices.ContainsFunc(t.holdings, func(h *holding) bool { return h.widened(0, logEvery).meets(near) && h.isNamed(name) })
 	}
 	isFree := t.kinds[0] == "mutex" && outage >= 0 && t.isFarewell(outages[outage])
 
