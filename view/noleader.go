@@ -50,6 +50,8 @@ func (d *decider) clearNoLeaderAlert(alert *Alert, since time.Time) {
 	// is renewing its lease. The alert NoLeader stays until it can.
 	case grantedSinceAlert:
 		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
+	case g.has(feature.Failures) && g.Policy.Election == policy.Managed && g.Configured < alert.Sequence:
+		// The policy is the same. The alert has counted from a heartbeat that has been replaced since.
 	case since.Before(alert.Since), since.Equal(alert.Since) && !g.has(feature.LastRenewal):
 		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
 	}
