@@ -302,6 +302,7 @@ func (f *recordApplier) pushToNewTargets(c *Component) {
 	if c.Intent == nil {
 		return
 	}
+	c.Intent.firstTarget = nil
 	for i := range f.group.Targets {
 		spec := &f.group.Targets[i]
 		if c.Targets[spec.Name] != nil || spec.Observe || spec.Guarded {

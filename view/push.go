@@ -89,7 +89,7 @@ func (f *recordApplier) applySuccessfulPush(spec *journal.Target, t *Target, d *
 	t.Due = false
 	t.ErasedAt = time.Time{}
 	t.markInSync(f.view.time)
-	if intent.Leader != nil && intent.Before != nil && (len(f.component.Targets) == 1 || !f.component.needsPush()) {
+	if intent.Leader != nil && intent.Before != nil && (len(f.group.Targets) == 1 || !f.component.needsPush()) {
 		intent.Before = nil // no target shows the old leader info any more
 	}
 }

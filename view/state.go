@@ -322,6 +322,8 @@ type Intent struct {
 	// Ended is set if the leader info was removed because a guarded system
 	// has stopped (rule SystemStopped).
 	Ended bool `json:"ended,omitzero"`
+
+	firstTarget *Target // a cache, see knownTarget; here it takes no memory, unlike in the component
 }
 
 // Session is a session that has ended or was refused.
@@ -592,7 +594,19 @@ func (g *Group) target(c *Component, name string) (*journal.Target, *Target) {
 	if spec == nil {
 		return nil, nil
 	}
+	if t := g.knownTarget(c, spec); t != nil {
+		return spec, t
+	}
 	return spec, c.target(spec)
+}
+
+// knownTarget returns the state of one of the group's targets, or nil. Most groups have a single
+// one, and the search in each component's map would cost two cache misses.
+func (g *Group) knownTarget(c *Component, spec *journal.Target) *Target {
+	if c.Intent != nil && c.Intent.firstTarget != nil && spec == &g.Targets[0] {
+		return c.Intent.firstTarget
+	}
+	return c.Targets[spec.Name]
 }
 
 // target returns the state of a target for this component. If there is none

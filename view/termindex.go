@@ -18,6 +18,7 @@ type termIndex struct {
 	joinedCandidateCount int                       // number of candidates that have joined
 	componentsByHolder   map[string]*ledComponents // by candidate
 	spareList            []*Component              // empty, of the last holder that lost all, for the next new one
+	lastGained, lastLost *ledComponents            // a mass failover moves many terms between the same holders
 	hadWrongClock        bool                      // a candidate or a term may have a Clock
 
 	// componentsByStoppingLeader has the components that each former leader may
@@ -80,12 +81,20 @@ func (g *Group) setTerm(c *Component, t *Term) {
 	}
 }
 
+// find returns the list of a candidate or nil, and keeps it in last for the next search.
+func (x *termIndex) find(last **ledComponents, candidate string) *ledComponents {
+	if *last == nil || (*last).candidate != candidate {
+		*last = x.componentsByHolder[candidate]
+	}
+	return *last
+}
+
 // add indexes a component under the holder of its open term.
 func (x *termIndex) add(c *Component) {
 	if x.componentsByHolder == nil {
 		x.componentsByHolder = map[string]*ledComponents{}
 	}
-	held := x.componentsByHolder[c.Term.Candidate]
+	held := x.find(&x.lastGained, c.Term.Candidate)
 	if held == nil {
 		held, x.spareList = &ledComponents{candidate: c.Term.Candidate, components: x.spareList}, nil
 		x.componentsByHolder[held.candidate] = held
@@ -100,7 +109,7 @@ func (x *termIndex) add(c *Component) {
 
 // remove takes a component out of the list of those that its holder leads.
 func (x *termIndex) remove(c *Component) {
-	held := x.componentsByHolder[c.Term.Candidate]
+	held := x.find(&x.lastLost, c.Term.Candidate)
 	x.countYield(c.Term, -1)
 
 	// Move the last component into the position that becomes free.
@@ -113,7 +122,7 @@ func (x *termIndex) remove(c *Component) {
 
 	if len(held.components) == 0 {
 		delete(x.componentsByHolder, held.candidate)
-		x.spareList = held.components
+		x.spareList, x.lastGained, x.lastLost = held.components, nil, nil
 	}
 }
 

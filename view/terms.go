@@ -335,7 +335,7 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	if c.Handover != nil {
 		c.Handover.InVain = nil // candidates that failed to confirm get another chance
 	}
-	f.setIntent(new(info))
+	f.setIntent(&info)
 	return f.appliedResult()
 }
 
@@ -362,24 +362,41 @@ func (f *recordApplier) rejectStaleConfirm(d *journal.Confirm, newer bool, why s
 	return f.result(Stale, why)
 }
 
-// setIntent sets the leader info that the targets must show, and marks them for
-// writing. If info is nil, they must show no leader.
-func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
-	c := f.component
-	next := &Intent{Sequence: f.record.Sequence, Epoch: c.Epoch, Leader: info}
+// nextIntent returns an intent with a copy of info, in one allocation.
+func (c *Component) nextIntent(sequence uint64, info *journal.LeaderInfo) *Intent {
+	next := new(struct {
+		Intent
+
+		info journal.LeaderInfo
+	})
+	next.Sequence, next.Epoch = sequence, c.Epoch
+	if info != nil {
+		next.info, next.Leader = *info, &next.info
+	}
+	if c.Intent != nil {
+		next.firstTarget = c.Intent.firstTarget
+	}
 
 	// Remember the previous leader info, to tell a target that is lagging
 	// behind from one that somebody else has changed.
 	switch previous := c.Intent; {
 	case previous == nil:
 	case info == nil && previous.Leader == nil: // withdrawn twice
-		next.Before = previous.Before
-		next.Replaced = previous.Replaced
+		next.Before, next.Replaced = previous.Before, previous.Replaced
+	case previous.Leader != nil && (previous.Before != nil || len(c.Targets) == 0):
+		// No push may come to drop Before, and a pointer into the old intent would keep all older ones alive.
+		next.Before, next.Replaced = new(*previous.Leader), previous.Sequence
 	default:
-		next.Before = previous.Leader
-		next.Replaced = previous.Sequence
+		next.Before, next.Replaced = previous.Leader, previous.Sequence
 	}
-	c.Intent = next
+	return &next.Intent
+}
+
+// setIntent sets the leader info that the targets must show, and marks them for
+// writing. If info is nil, they must show no leader.
+func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
+	c := f.component
+	c.Intent = c.nextIntent(f.record.Sequence, info)
 	c.Shown = f.record.Sequence
 
 	for i := range f.group.Targets {
@@ -387,7 +404,7 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 		if spec.Observe {
 			continue
 		}
-		t := c.Targets[spec.Name]
+		t := f.group.knownTarget(c, spec)
 		if t != nil {
 			t.Foreign = false
 		}
@@ -407,6 +424,9 @@ func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 		if t != nil {
 			t.markPending(f.view.time)
 			t.Attempts = 0
+		}
+		if i == 0 {
+			c.Intent.firstTarget = t
 		}
 	}
 }
