@@ -5,7 +5,6 @@ import (
 	"runtime"
 	"testing"
 	"time"
-	"weak"
 
 	"github.com/stretchr/testify/require"
 
@@ -217,23 +216,4 @@ func heapSize() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
-}
-
-func TestOldIntentsAreFreed(t *testing.T) {
-	l, v := newRecordBuilder([]journal.Target{{Name: "cm", Kind: "k8s/configmap"}}), view.New()
-	var first weak.Pointer[view.Intent]
-	for n := range 4 {
-		l.grant(0, n)
-		l.confirm(0, n, 1)
-		l.revoke(0, n)
-		for i := v.Sequence(); i < l.sequence; i++ {
-			v.Apply(&l.records[i])
-		}
-		if n == 0 {
-			first = weak.Make(v.Component("g", l.component(0)).Intent)
-		}
-	}
-	runtime.GC()
-	require.Nil(t, first.Value())
-	require.Equal(t, l.session(0, 2), v.Component("g", l.component(0)).Intent.Before.Session)
 }

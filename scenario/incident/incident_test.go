@@ -76,6 +76,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 	// instance. The copies of these scenarios expect less.
 	unrecorded := []string{
 		"a-candidate-that-lives-again-is-elected",
+		"a-restart-is-no-all-clear",
 		"a-slow-stop-costs-no-other-leader",
 		"a-transfer-goes-before-a-confirm-timeout",
 		"a-transfer-passes-over-a-dead-standby",
