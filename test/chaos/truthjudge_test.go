@@ -372,6 +372,7 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
 	case works(t.terms[i].Candidate), t.followsThaw(span{t.terms[i].Since, at}) && outage < 0:
+	case outage >= 0 && t.wasHitAtItsStart(t.terms[i]):
 	case t.followsThaw(moment(t.terms[i].Since)) && moment(t.terms[i].Since).widened(0, tolerance).has(t.terms[i].Ended):
 	case outage >= 0 && slices.ContainsFunc(t.gaps, func(n entry) bool { return n.AtLeast && near.widened(0, lockLife).has(n.Since) }):
 		t.total.bounded += compareEvery
@@ -381,6 +382,13 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 		return fmt.Sprintf("journald says that %s leads, and %s", t.terms[i].Candidate, truth)
 	}
 	return ""
+}
+
+// wasHitAtItsStart reports whether the test has ended a term so soon that its worker may not have logged a line.
+func (t *trial) wasHitAtItsStart(term shownTerm) bool {
+	return moment(term.Since).widened(0, tolerance).has(term.Ended) && slices.ContainsFunc(t.workers, func(c *contender) bool {
+		return c.name == term.Candidate && slices.ContainsFunc(c.hits, span{term.Since, term.Ended}.has)
+	})
 }
 
 // followsThaw reports whether a short time follows the thaw of a former leader of a Lease.
@@ -594,4 +602,17 @@ func TestTruthCapsItsAllowances(t *testing.T) {
 	}
 	require.Contains(t, blind.compareAt(hour.from, nil), "could have known")
 	require.False(t, blind.total.areEnough(1, hour))
+}
+
+func TestTruthAcceptsATermWithoutWorkOnlyIfItWasCutShort(t *testing.T) {
+	since := time.Now()
+	worker := &contender{name: "run-2", hits: []time.Time{since.Add(185 * time.Millisecond)}}
+	judge := &trial{election: &election{workers: []*contender{worker}}}
+	accepts := func(name string, length time.Duration) bool {
+		return judge.wasHitAtItsStart(shownTerm{Candidate: name, Since: since, Ended: since.Add(length)})
+	}
+	require.True(t, accepts("run-2", 286*time.Millisecond))
+	require.False(t, accepts("run-1", 286*time.Millisecond))
+	require.False(t, accepts("run-2", 100*time.Millisecond))
+	require.False(t, accepts("run-2", 2*tolerance))
 }

@@ -245,6 +245,7 @@ type contender struct {
 	process    *process
 	frozenAt   time.Time // zero unless it is frozen
 	killedAt   time.Time
+	hits       []time.Time
 }
 
 // holding is a time in which one worker worked.
@@ -280,6 +281,7 @@ func (e *election) other(c *contender) *contender {
 
 // hit sends the signal of an act. A kill and a freeze also reach the agent of the worker.
 func (e *election) hit(c *contender, a act) {
+	c.hits = append(c.hits, time.Now())
 	if a == crashLeader || a == crashAll {
 		e.crash(c)
 		return
