@@ -29,7 +29,7 @@ const (
 )
 
 // rescue replaces a bucket in memory that does not work with every majority.
-// Leases survive the loss of their bucket: see package alive. NATS has two ways
+// Leases survive the loss of their bucket: see package alive. NATS has three ways
 // into that state.
 //
 // A restarted server has an empty Raft log for such a bucket, and an empty
@@ -37,6 +37,10 @@ const (
 // restart of another would stop all renewals until the first is back. On disk
 // the buckets would not have this fault, but each renewal would wait for a
 // sync, and a slow disk would end every lease.
+//
+// A restarted server gets a snapshot first, and then the messages in it. If the
+// leader dies in between, the server waits for the next one, and votes for no
+// shorter log. Two in that state block the election even when all are back.
 //
 // And a leader that was cut off has entries that were never committed. It takes
 // them back one at a time, which takes minutes for a busy bucket. Meanwhile the
@@ -78,9 +82,10 @@ func (s *stuckGroup) advance(now time.Time, g natsserver.Group, looksStuck bool)
 	}
 }
 
-// isDue reports whether the bucket should be replaced now.
-func (s *stuckGroup) isDue(now time.Time, isMemberAway bool) bool {
-	return s.isSure && (isMemberAway || now.Sub(s.termSince) >= servedFor)
+// isDue reports whether the bucket should be replaced now. It is urgent unless
+// the other copies are known to serve.
+func (s *stuckGroup) isDue(now time.Time, isUrgent bool) bool {
+	return s.isSure && (isUrgent || now.Sub(s.termSince) >= servedFor)
 }
 
 func (r *rescue) step(ctx context.Context) error {
@@ -104,9 +109,9 @@ func (r *rescue) step(ctx context.Context) error {
 			continue
 		}
 
-		s := before[name]
-		s.advance(time.Now(), g, r.looksStuck(ctx, name, g, absent))
-		if !s.isDue(time.Now(), absent > 0) || !r.peers.answered(meta.Leader, suspectedAfter) {
+		s, lacksVoters := before[name], r.lacksVoters(ctx, name, g, absent)
+		s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
+		if !s.isDue(time.Now(), lacksVoters || absent > 0) || !r.peers.answered(meta.Leader, suspectedAfter) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
@@ -126,31 +131,50 @@ func (r *rescue) isNew(bucket, group string) bool {
 	return time.Since(r.groups[bucket].createdAt) < firstElection
 }
 
-// looksStuck reports whether this member should replace a group, if the group
-// stays as it is.
-func (r *rescue) looksStuck(ctx context.Context, name string, g natsserver.Group, absent int) bool {
-	followsAnother := g.Leader != natsconn.PeerID(r.name) && r.peers.answered(g.Leader, suspectedAfter)
-	return (followsAnother && g.IsBehind) || (absent > 0 && r.lacksVoters(ctx, name, len(g.Peers)-absent))
+// isBehind reports whether this member's copy lags behind a leader that answers.
+func (r *rescue) isBehind(g natsserver.Group) bool {
+	return g.IsBehind && g.Leader != natsconn.PeerID(r.name) && r.peers.answered(g.Leader, suspectedAfter)
 }
 
-// lacksVoters reports whether too few of the servers that are present have a log.
-// It is true only on the first of them, so that a bucket is replaced once.
-func (r *rescue) lacksVoters(ctx context.Context, group string, heard int) bool {
+// lacksVoters reports whether too few of the servers that are present have a copy
+// that is fit for an election. It is true on one of them only, so that a bucket is
+// replaced once.
+func (r *rescue) lacksVoters(ctx context.Context, name string, g natsserver.Group, absent int) bool {
+	if absent == 0 && !g.IsPaused {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	var present []string
-	var voters, majority int
-	err := natsconn.AskRaft(ctx, r.system, natsserver.JournalAccount, group, func(s natsconn.RaftState) bool {
+	var present []natsconn.RaftState
+	err := natsconn.AskRaft(ctx, r.system, natsserver.JournalAccount, name, func(s natsconn.RaftState) bool {
 		if s.Majority > 0 {
-			present, majority = append(present, s.Server), s.Majority
+			present = append(present, s)
 		}
-		if s.LastIndex > 0 {
+		return len(present) >= max(len(g.Peers)-absent, 1)
+	})
+	return err == nil && rescuer(present, absent > 0) == r.name
+}
+
+// rescuer returns the first of the servers that notice a lack of voters, or "" if
+// there are enough. A paused copy counts while it has a leader to fetch from.
+func rescuer(present []natsconn.RaftState, isMemberAway bool) string {
+	hasLeader := slices.ContainsFunc(present, func(s natsconn.RaftState) bool { return s.Leader == natsconn.PeerID(s.Server) })
+	var noticing []string
+	var voters int
+	for _, s := range present {
+		isStranded := s.IsPaused && !hasLeader
+		if s.LastIndex > 0 && !isStranded {
 			voters++
 		}
-		return len(present) >= max(heard, 1)
-	})
-	return err == nil && voters < majority && slices.Min(present) == r.name
+		if isMemberAway || isStranded {
+			noticing = append(noticing, s.Server)
+		}
+	}
+	if len(noticing) == 0 || voters >= present[0].Majority {
+		return ""
+	}
+	return slices.Min(noticing)
 }
 
 // remove deletes a bucket, which its users then create again. It waits for no

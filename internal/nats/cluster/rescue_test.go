@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
 
@@ -59,5 +61,35 @@ func TestWhenAStuckBucketIsReplaced(t *testing.T) {
 			}
 		}
 		require.InDelta(t, c.want, replacedAt, 0, name)
+	}
+}
+
+func TestWhoReplacesABucketWithoutVoters(t *testing.T) {
+	for copies, want := range map[string]string{ // of the members a, b and c
+		"whole whole down":     "",
+		"whole empty down":     "a",
+		"empty empty empty":    "", // NATS elects if all vote
+		"down paused paused":   "b",
+		"whole paused down":    "a", // the paused one may have the longer log
+		"empty paused paused":  "b",
+		"whole empty paused":   "c",
+		"whole whole paused":   "",
+		"leader paused paused": "",
+		"leader paused down":   "",
+	} {
+		var present []natsconn.RaftState
+		for i, state := range strings.Fields(copies) {
+			s := natsconn.RaftState{Server: "abc"[i : i+1], Majority: 2, LastIndex: 7, IsPaused: state == "paused"}
+			switch state {
+			case "down":
+				continue
+			case "empty":
+				s.LastIndex = 0
+			case "leader":
+				s.Leader = natsconn.PeerID(s.Server)
+			}
+			present = append(present, s)
+		}
+		require.Equal(t, want, rescuer(present, len(present) < 3), copies)
 	}
 }

@@ -29,6 +29,7 @@ type RaftState struct {
 	Leader    string `json:"leader"`        // a [PeerID], or "" if the server knows of none
 	Majority  int    `json:"quorum_needed"` // 0 if the server is not in the group
 	LastIndex uint64 `json:"pindex"`        // 0 if the server's log is empty
+	IsPaused  bool   `json:"paused"`        // the server waits for the messages of a snapshot
 }
 
 // AskRaft asks all servers about a Raft group of an account. It passes each

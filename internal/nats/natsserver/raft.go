@@ -28,6 +28,7 @@ type Group struct {
 	Majority int
 	LogEnd   LogEnd
 	IsCopied bool // this server has a log, and fetches no older entries
+	IsPaused bool // it has a snapshot, and can't be elected until a leader has sent the messages in it
 
 	// Committed is the newest entry that this server knows to be committed, and
 	// IsBehind tells that it has or awaits later ones.
@@ -52,6 +53,7 @@ func (s *Server) Groups(account string) map[string]Group {
 			Majority:  g.QuorumNeeded,
 			LogEnd:    LogEnd{g.PTerm, g.PIndex},
 			IsCopied:  g.PIndex > 0 && !g.CatchingUp,
+			IsPaused:  g.Paused,
 			Committed: g.Committed,
 			IsBehind:  g.PIndex > g.Committed || g.CatchingUp,
 		}
