@@ -131,6 +131,7 @@ func (w *world) judge() {
 	var total counts
 	for _, e := range w.elections {
 		e.read()
+		e.alarming = append(slices.DeleteFunc(e.outages(), e.isOrderly), e.crashLoops()...)
 		for _, h := range e.holdings {
 			fmt.Fprintln(&truth, h.worker.name, h.span)
 		}
@@ -201,7 +202,10 @@ func (s *server) wasAway(in span) bool {
 	if s == s.w.journald {
 		before = lastSeenWithin
 	}
-	return slices.ContainsFunc(s.away, func(a absence) bool { return a.widened(before, findsWithin+s.w.stalled(moment(a.to))).meets(in) })
+	return slices.ContainsFunc(s.away, func(a absence) bool {
+		isNear := a.widened(before, findsWithin+maxStall).meets(in) // spares most searches for a stall
+		return isNear && a.widened(before, findsWithin+s.w.stalled(moment(a.to))).meets(in)
+	})
 }
 
 // couldNotKnow reports whether journald may have been blind for the election in s.
@@ -572,7 +576,10 @@ func (w *world) hasCause(n concern, at span) bool {
 		if !e.isAbout(n.About) {
 			return false
 		}
-		return slices.ContainsFunc(append(slices.DeleteFunc(e.outages(), e.isOrderly), e.crashLoops()...), func(outage span) bool {
+		return slices.ContainsFunc(e.alarming, func(outage span) bool {
+			if !outage.widened(time.Minute, time.Minute).meets(at) { // beyond all allowances
+				return false
+			}
 			// The time counts from the last renewal. That is up to a third of the lock's
 			// life before the last work, and all of it if the holder could not renew.
 			early, late := lockLife/3+tolerance+w.stalled(outage), alertWithin+w.stalled(outage)

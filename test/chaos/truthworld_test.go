@@ -237,6 +237,7 @@ type election struct {
 	lastOther time.Time // the last work of a leader that had a successor already
 	thaws     []time.Time
 	crashes   []time.Time // when a working command was told to crash
+	alarming  []span      // the outages and crash loops that may raise an alert; set by the judge
 	farewells []time.Time // when the last worker was told to stop
 }
 
@@ -246,6 +247,7 @@ type contender struct {
 	frozenAt   time.Time // zero unless it is frozen
 	killedAt   time.Time
 	hits       []time.Time
+	hasCrashed bool // in its last hit
 }
 
 // holding is a time in which one worker worked.
@@ -281,8 +283,8 @@ func (e *election) other(c *contender) *contender {
 
 // hit sends the signal of an act. A kill and a freeze also reach the agent of the worker.
 func (e *election) hit(c *contender, a act) {
-	c.hits = append(c.hits, time.Now())
-	if a == crashLeader || a == crashAll {
+	c.hits, c.hasCrashed = append(c.hits, time.Now()), a == crashLeader || a == crashAll
+	if c.hasCrashed {
 		e.crash(c)
 		return
 	}
@@ -348,6 +350,10 @@ func (e *election) revive() {
 			e.w.log.Printf("  %s is thawed", c.name)
 			c.frozenAt, e.thaws = time.Time{}, append(e.thaws, time.Now())
 			c.signalAll(descendants(c.process.cmd.Process.Pid), syscall.SIGCONT)
+		case c.hasCrashed && !wait.For{AtMost: 2 * lockLife}.Holds(func() bool { return !c.process.runs() }):
+			// run was already stopping the command for a lost lease. The judge finds any other crash that it ignores.
+			e.w.log.Printf("  %s has outlived the crash", c.name)
+			c.process.mayExit.Store(false)
 		case c.process == nil || c.process.mayExit.Load():
 			e.w.await(c.name+" has ended", func() bool { return !c.process.runs() })
 			if !c.killedAt.IsZero() && e.working() == nil { // or the kill
@@ -361,6 +367,7 @@ func (e *election) revive() {
 			e.w.log.Printf("  start %s with a skew of %s", c.name, skew)
 			c.process = e.w.spawn(e.w.hub, e.name, false, append([]string{"setsid"}, e.command(c, skew)...)...)
 		}
+		c.hasCrashed = false
 	}
 }
 
