@@ -42,6 +42,7 @@ type Change struct {
 	Key
 	Entry
 	Received time.Time // time of the arrival, by the monotonic clock of this process
+	Stored   time.Time // time of the write, by the clock of the bucket's leader
 }
 
 // Listener receives the heartbeats of all candidates. It has to tell a silent

@@ -26,7 +26,7 @@ func (e *recorder) Lost()  { e.calls <- "lost" }
 
 func (e *recorder) Changed(changes []alive.Change) {
 	for _, c := range changes {
-		if c.Received.IsZero() || time.Since(c.Received) > testTimeout {
+		if c.Received.IsZero() || c.Stored.IsZero() || time.Since(c.Received) > testTimeout {
 			e.calls <- "wrong Received"
 		}
 		e.calls <- fmt.Sprint(c.Group, "/", c.Candidate, " ", c.Incarnation, " ", c.Until)

@@ -80,6 +80,7 @@ func (r *reader) handle(m *nats.Msg) {
 		Key:      Key{Group: group, Candidate: candidate},
 		Entry:    Entry{Heartbeat: decode(m.Data), Revision: meta.Sequence.Stream},
 		Received: received,
+		Stored:   meta.Timestamp,
 	}
 	if err := r.add(change, isHeartbeat, meta.Sequence.Consumer); err != nil {
 		r.fail(err)

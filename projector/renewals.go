@@ -19,6 +19,7 @@ type renewalLog map[alive.Key]renewal
 type renewal struct {
 	at       time.Time
 	revision uint64
+	stored   time.Time // see [alive.Change]
 	lease    time.Duration
 
 	proof, formerProof proof // of the newest incarnation, and of the one before
@@ -50,10 +51,14 @@ const minSpacing, maxLateness = 100 * time.Millisecond, 500 * time.Millisecond
 // heartbeatReceived notes a heartbeat. Its group is nil if the view lacks it.
 func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
 	r := l[c.Key]
-	if c.Until != 0 || c.Revision == r.revision { // a new watch repeats the heartbeats of the last one
+	// A new watch repeats the heartbeats of the last one, or older ones if its replica is behind.
+	// A lower revision that was stored later is that of a new bucket.
+	isRepeated := c.Revision == r.revision || (c.Revision < r.revision && c.Stored.Before(r.stored))
+	if c.Until != 0 || isRepeated {
 		return
 	}
-	r.at, r.revision, r.lease = c.Received, c.Revision, time.Duration(c.Lease)
+	storedSpacing := c.Stored.Sub(r.stored)
+	r.at, r.revision, r.stored, r.lease = c.Received, c.Revision, c.Stored, time.Duration(c.Lease)
 
 	switch spacing := c.Received.Sub(r.proof.heardAt); {
 	case c.Incarnation != r.proof.incarnation:
@@ -63,6 +68,7 @@ func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
 		r.proof.until, r.proof.resumedAt, r.proof.before = r.proof.heardAt, c.Received, r.proof.heardAt
 	case spacing > time.Duration(g.Policy.Lease.RenewEvery)+maxLateness:
 		r.proof.until = r.proof.heardAt // it has answered the one before
+	case storedSpacing > spacing+maxLateness: // the replica is catching up
 	default:
 		r.proof.until = c.Received
 	}

@@ -47,3 +47,27 @@ func TestRenewalsAfterABreakProveNoWork(t *testing.T) {
 	require.WithinDuration(t, start.Add(3*time.Second), renew(0, 3, 60, 63, 66), time.Second)
 	require.WithinDuration(t, start.Add(78*time.Second), renew(69, 72, 75, 78), time.Second)
 }
+
+// The holder's last renewal is at 7 s. At 11 s a new watch reads from a member that was frozen.
+func TestReplicaThatCatchesUpProvesNoWork(t *testing.T) {
+	type heartbeat struct{ revision, stored, arrived int }
+	for name, tc := range map[string]struct {
+		heartbeats []heartbeat
+		proven     int
+	}{
+		"seen before":  {[]heartbeat{{6, 6, 6}, {7, 7, 7}, {1, 1, 11}, {7, 7, 12}}, 7},
+		"slowly":       {[]heartbeat{{6, 6, 6}, {7, 7, 7}, {1, 1, 11}, {2, 2, 12}, {7, 7, 15}}, 7},
+		"never seen":   {[]heartbeat{{1, 1, 1}, {2, 2, 2}, {3, 3, 11}, {7, 7, 12}}, 2},
+		"a new bucket": {[]heartbeat{{6, 6, 6}, {7, 7, 7}, {1, 11, 11}, {2, 12, 12}}, 12},
+	} {
+		l, g, start := renewalLog{}, &view.Group{Policy: policy.Default()}, time.Now()
+		g.Policy.Lease.RenewEvery = policy.Duration(time.Second)
+		at := func(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
+		for _, h := range tc.heartbeats {
+			c := &alive.Change{Received: at(h.arrived), Stored: at(h.stored).Add(-time.Hour)}
+			c.Incarnation, c.Revision = "1", uint64(h.revision)
+			l.heartbeatReceived(c, g)
+		}
+		require.Equal(t, at(tc.proven), l[alive.Key{}].proof.until, name)
+	}
+}
