@@ -21,9 +21,17 @@ const (
 	// has no new records.
 	heartbeatInterval = 500 * time.Millisecond
 
+	// maxMissedHeartbeats is the number of intervals without any message after
+	// which a follower gives up its consumer. That is sooner than a takeover, so
+	// that a standby can answer the confirmations that follow one.
+	maxMissedHeartbeats = 3
+
+	// silentDeleteTimeout is enough to send the request that deletes a silent
+	// consumer. Its server is probably down, and the next consumer must not wait.
+	silentDeleteTimeout = 50 * time.Millisecond
+
 	// idleCheckInterval is the time without a new record after which a
-	// follower checks that the server still sends heartbeats, and that it
-	// has not missed a record.
+	// follower checks that it has not missed one.
 	idleCheckInterval = 2 * time.Second
 
 	// maxFailedDeliveries is the number of consumers in a row that may skip a
@@ -200,9 +208,14 @@ func (l *Log) runConsumer(
 	if err != nil {
 		return err
 	}
-	defer l.deleteConsumer(ctx, info.Name)
 
-	return deliver(ctx, info)
+	err = deliver(ctx, info)
+	timeout := attemptTimeout
+	if errors.Is(err, errServerSilent) {
+		timeout = silentDeleteTimeout
+	}
+	l.deleteConsumer(ctx, info.Name, timeout)
+	return err
 }
 
 // createConsumer creates a push consumer, which exists until it has no
@@ -233,11 +246,11 @@ func (l *Log) createConsumer(
 
 // deleteConsumer removes a consumer. If that fails, the server removes it after
 // consumerTimeout.
-func (l *Log) deleteConsumer(ctx context.Context, name string) {
+func (l *Log) deleteConsumer(ctx context.Context, name string, timeout time.Duration) {
 	if !l.js.Conn().IsConnected() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), attemptTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	if err := l.consumerJS.DeleteConsumer(ctx, Name, name); err != nil {
 		l.logger.Debug("consumer left to expire", "error", err)
@@ -246,11 +259,11 @@ func (l *Log) deleteConsumer(ctx context.Context, name string) {
 
 // deliver passes batches of records to fn, until the consumer fails.
 func (f *follower) deliver(ctx context.Context, r *reader) error {
-	check := time.NewTicker(idleCheckInterval)
+	check := time.NewTicker(heartbeatInterval)
 	defer check.Stop()
 
-	sequenceAtCheck := f.nextSequence
-	receivedAtCheck := r.messagesReceived.Load()
+	// Ticks are counted rather than time, so that a stall of this process is no silence.
+	received, missed, idleSince := r.messagesReceived.Load(), 0, time.Now()
 	for {
 		select {
 		case batch := <-r.batches:
@@ -260,16 +273,22 @@ func (f *follower) deliver(ctx context.Context, r *reader) error {
 			if err := f.passBatch(ctx, batch); err != nil {
 				return err
 			}
+			missed, idleSince = 0, time.Now()
 		case <-check.C:
-			idle := len(r.batches) == 0 && f.nextSequence == sequenceAtCheck
-			if idle {
-				gotHeartbeat := r.messagesReceived.Load() != receivedAtCheck
-				if err := f.checkIdle(ctx, gotHeartbeat); err != nil {
+			missed++
+			if n := r.messagesReceived.Load(); n != received {
+				received, missed = n, 0
+			}
+			switch {
+			case len(r.batches) > 0:
+			case missed >= maxMissedHeartbeats:
+				return errServerSilent
+			case missed == 0 && time.Since(idleSince) >= idleCheckInterval:
+				if err := f.checkIdle(ctx); err != nil {
 					return err
 				}
+				idleSince = time.Now()
 			}
-			sequenceAtCheck = f.nextSequence
-			receivedAtCheck = r.messagesReceived.Load()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -341,14 +360,9 @@ var (
 )
 
 // checkIdle is called when no record has arrived for a while. It returns an
-// error if no heartbeat has arrived either, or if a record is overdue: the
-// stream's leader had it at the previous call already. A newer record may be on
-// its way.
-func (f *follower) checkIdle(ctx context.Context, gotHeartbeat bool) error {
-	if !gotHeartbeat {
-		return errServerSilent
-	}
-
+// error if a record is overdue: the stream's leader had it at the previous call
+// already. A newer record may be on its way.
+func (f *follower) checkIdle(ctx context.Context) error {
 	info, err := f.log.Info(ctx)
 	if err != nil || info.Last < f.nextSequence {
 		return err

@@ -251,13 +251,12 @@ func TestRecordDuringIdleCheck(t *testing.T) {
 	_, err := l.Append(t.Context(), confirms("a", 2)...)
 	require.NoError(t, err)
 	f := &follower{log: l, nextSequence: 1}
-	require.NoError(t, f.checkIdle(t.Context(), true))
-	require.ErrorIs(t, f.checkIdle(t.Context(), true), errReplicaBehind)
+	require.NoError(t, f.checkIdle(t.Context()))
+	require.ErrorIs(t, f.checkIdle(t.Context()), errReplicaBehind)
 	f.nextSequence = 2
-	require.NoError(t, f.checkIdle(t.Context(), true))
+	require.NoError(t, f.checkIdle(t.Context()))
 	f.nextSequence = 3
-	require.NoError(t, f.checkIdle(t.Context(), true))
-	require.ErrorIs(t, f.checkIdle(t.Context(), false), errServerSilent)
+	require.NoError(t, f.checkIdle(t.Context()))
 }
 
 // A record that the leader has and a replica skips is a hole after some
