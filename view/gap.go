@@ -188,13 +188,15 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 }
 
 // resumeTermsAfterLeave handles the join of a candidate that has left with open
-// terms. In an external election it may still hold them.
+// terms. In an external election it may still hold them, unless their lock has lapsed.
 func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
 	if f.group.Policy.Election == policy.Managed && f.group.has(feature.FinalLeave) {
 		return
 	}
 	for _, c := range f.group.index.componentsLedBy(k.Name) {
-		if k.Left != 0 && !c.Term.Released && !c.Term.HasLapsed() {
+		lock := c.observedLock()
+		hasLostLock := f.group.has(feature.FinalLeave) && lock != nil && lock.LapsedAt.After(c.Term.Since)
+		if k.Left != 0 && !c.Term.Released && !c.Term.HasLapsed() && !hasLostLock {
 			f.beginWork(c, f.occurredAt)
 		}
 	}

@@ -33,7 +33,8 @@ func (l *vacantLock) add(source string, lag time.Duration, data journal.Data) {
 	l.t.Helper()
 	sequence := l.Sequence() + 1
 	e := journal.Event{ID: strconv.FormatUint(sequence, 10), Source: source, Group: "g", Component: "lock", Time: l.now.Add(-lag), Data: data}
-	if _, isJoin := data.(*journal.Join); isJoin {
+	switch data.(type) {
+	case *journal.Join, *journal.Leave:
 		e.Component = ""
 	}
 	require.Equal(l.t, view.Applied, l.Apply(&journal.Record{Sequence: sequence, Time: l.now, Event: e}).Verdict)
@@ -109,6 +110,20 @@ func TestLateGrantCoversNoLapsedLock(t *testing.T) {
 		l.add("observer/kubernetes", lapsedFor, &journal.Watch{Target: "kubernetes", Vacant: journal.EndLapsed})
 		l.add("candidate/b", 20*time.Second, &journal.Grant{Candidate: "b", Session: "own"})
 		require.Equal(t, wantDelay, l.now.Sub(l.Group("g").Components["lock"].Term.Since))
+	}
+}
+
+// A restarted service joins before the observer has revoked its old term (rule Leave).
+func TestJoinResumesNoWorkUnderALapsedLock(t *testing.T) {
+	for lapsedFor, resumes := range map[time.Duration]bool{10 * time.Second: false, 30 * time.Second: true} {
+		l := newVacantLock(t)
+		l.add("candidate/b", 0, &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"lock"}})
+		l.add("candidate/b", 0, &journal.Grant{Candidate: "b", Session: "own"})
+		l.add("candidate/b", 0, &journal.Leave{Candidate: "b", Incarnation: "1"})
+		l.now = l.now.Add(20 * time.Second)
+		l.add("observer/kubernetes", lapsedFor, &journal.Watch{Target: "kubernetes", Vacant: journal.EndLapsed})
+		l.add("candidate/b", 0, &journal.Join{Candidate: "b", Incarnation: "2", Components: []string{"lock"}})
+		require.Equal(t, resumes, l.Group("g").Components["lock"].Term.StoppedAt().IsZero(), lapsedFor)
 	}
 }
 

@@ -48,7 +48,7 @@ const (
 	ClockSteps    Feature = 6 // rule ClockStep
 	RenewingJoins Feature = 6 // rule RenewingJoin
 	EndedOverlaps Feature = 6 // a restart changes no component in which the candidate's overlap has ended before
-	FinalLeave    Feature = 6 // in a managed group no join resumes the work of a replaced process
+	FinalLeave    Feature = 6 // no join resumes the work of a replaced process in a managed group, or under a lapsed lock
 
 	Failures         Feature = 6 // rules Failure, CrashLoop and Regrant, and NoLeader counts all downtime
 	ElectionConflict Feature = 6 // rule ElectionConflict, and a refused candidate leaves no election behind
