@@ -42,14 +42,19 @@ func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) 
 	if err != nil {
 		return err
 	}
-	defer func() {
-		cancel(nil)
-		for range watcher.Updates() { // the watcher ends only when its values are taken
-		}
-	}()
+	defer func() { go stopWatcher(watcher) }() // that waits for the server
 
 	portion := make([]projector.StoredEntry, 0, scanPortion)
-	for stored := range watcher.Updates() {
+	for {
+		var stored jetstream.KeyValueEntry
+		var isOpen bool
+		select {
+		case stored, isOpen = <-watcher.Updates():
+		case <-ctx.Done(): // nats.go never closes the channel if ctx has ended during WatchAll
+		}
+		if !isOpen {
+			return errors.Join(errScanStalled, context.Cause(ctx))
+		}
 		if stored == nil || len(portion) == scanPortion {
 			visit(portion)
 			portion = portion[:0]
@@ -64,5 +69,12 @@ func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) 
 			portion = append(portion, projector.StoredEntry{Group: group, Component: component, Entry: e})
 		}
 	}
-	return errors.Join(errScanStalled, context.Cause(ctx))
+}
+
+// stopWatcher ends a watcher and empties its channel, on which its last delivery may be blocked.
+func stopWatcher(watcher jetstream.KeyWatcher) {
+	_ = watcher.Stop() // it has stopped despite an error, and its consumer expires
+	for len(watcher.Updates()) > 0 {
+		<-watcher.Updates()
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/kv"
@@ -80,4 +81,41 @@ func TestTakeoverScansTheBucket(t *testing.T) {
 	require.NoError(t, err)
 	require.Greater(t, count, 1)
 	require.LessOrEqual(t, count, news+10)
+}
+
+// These types act as nats.go does when a context ends between the subscription of a watcher
+// and the registration of its close handler.
+type (
+	cancelingJetStream struct {
+		jetstream.JetStream
+		cancel context.CancelFunc
+	}
+	cancelingBucket struct {
+		jetstream.KeyValue
+		cancel context.CancelFunc
+	}
+	unclosedWatcher chan jetstream.KeyValueEntry
+)
+
+func (js cancelingJetStream) KeyValue(ctx context.Context, name string) (jetstream.KeyValue, error) {
+	bucket, err := js.JetStream.KeyValue(ctx, name)
+	return cancelingBucket{bucket, js.cancel}, err
+}
+
+func (b cancelingBucket) WatchAll(context.Context, ...jetstream.WatchOpt) (jetstream.KeyWatcher, error) {
+	b.cancel()
+	return make(unclosedWatcher), nil
+}
+
+func (w unclosedWatcher) Updates() <-chan jetstream.KeyValueEntry { return w }
+func (unclosedWatcher) Stop() error                               { return nil }
+
+// A shutdown right after a takeover waits for the scan.
+func TestScanEndsIfCanceledWhileItsWatchStarts(t *testing.T) {
+	_, url := testenv.NATS(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	bucket, ended := open(t, cancelingJetStream{connect(t, url), cancel}), make(chan error, 1)
+	go func() { ended <- bucket.Scan(ctx, func([]projector.StoredEntry) {}) }()
+	require.ErrorIs(t, wait.Receive(t, "the scan ends", ended), context.Canceled)
 }
