@@ -299,22 +299,23 @@ func (a access) refuseLock() {
 	}})
 }
 
-// refuseConfirmations refuses the first ten reads of the ConfigMap after each
-// write. Flink retries a read-modify-write 15 times, so that still succeeds. It
-// does not retry the read with which a component confirms.
+// refuseConfirmations refuses ten reads of the ConfigMap after each write, and after
+// each admitted read, since an elector may also win by finding its own name. Flink
+// retries a read-modify-write 15 times, so that still succeeds. It does not retry
+// the read with which a component confirms.
 func (a access) refuseConfirmations() {
 	const repeated = 10
-	refused := repeated // refuse nothing until the lock has been taken
+	reads, isTaken := 0, false // refuse nothing until the lock has been taken
 	// Calls of Match are serialized.
 	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
 		switch {
 		case !strings.HasSuffix(r.URL.Path, "-cluster-config-map"):
 			return false
 		case r.Method != http.MethodGet:
-			refused = 0
+			reads, isTaken = 0, true
 			return false
 		}
-		refused++
-		return refused <= repeated
+		reads++
+		return isTaken && reads%(repeated+1) != 0
 	}})
 }
