@@ -34,8 +34,12 @@ final class Backoff {
     return ThreadLocalRandom.current().nextLong(pause / 2, pause + 1);
   }
 
-  /** Returns whether every server has failed since the last success. */
+  /**
+   * Returns whether all servers were down at once. One round of failures does
+   * not show that: in a rolling restart, the first server is back when the last
+   * one fails. So the others must have failed again.
+   */
   boolean allFailed() {
-    return failures >= servers;
+    return failures >= 2 * servers - 1;
   }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -44,11 +45,13 @@ final class HttpClient {
   private final Options options;
   private final Tls tls;
 
-  /** Open connections, by index of their server. */
-  private final Map<HttpURLConnection, Integer> connections = new ConcurrentHashMap<>();
+  /** Open connections, with the generation in which they were opened. */
+  private final Map<HttpURLConnection, Long> connections = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
-  private int current; // index of the server in use; guarded by this
+
+  /** The current generation: it counts failovers, and so selects the server. */
+  private final AtomicLong current = new AtomicLong();
 
   HttpClient(Options options) {
     this.servers = options.servers;
@@ -150,29 +153,27 @@ final class HttpClient {
   }
 
   private <T> T exchange(String path, int timeoutMillis, Exchange<T> exchange) throws IOException {
-    int server;
-    synchronized (this) {
-      server = current;
-    }
+    long generation = current.get();
+    URI server = servers.get((int) (generation % servers.size()));
     HttpURLConnection connection = null;
     try {
-      connection = open(servers.get(server), path, timeoutMillis);
-      connections.put(connection, server);
+      connection = open(server, path, timeoutMillis);
+      connections.put(connection, generation);
       if (closed) {
         throw new IOException("the client is closed");
       }
       return exchange.run(connection);
     } catch (HttpException e) {
       if (e.isServerError()) {
-        failOver(server);
+        failOver(generation);
       }
       throw e;
     } catch (IOException e) {
-      if (failOver(server)) {
-        abortAll(server);
+      if (failOver(generation)) {
+        abortAll(generation);
       }
       String reason = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
-      throw new IOException(servers.get(server) + ": " + reason, e);
+      throw new IOException(server + ": " + reason, e);
     } finally {
       if (connection != null) {
         connections.remove(connection);
@@ -180,23 +181,22 @@ final class HttpClient {
     }
   }
 
-  /** Switches to the next server, unless another thread has done so. */
-  private synchronized boolean failOver(int server) {
-    if (current != server || servers.size() == 1) {
-      return false;
-    }
-    current = (server + 1) % servers.size();
-    return true;
+  /**
+   * Switches to the next server, unless the failed request is older than the
+   * last failover. Its server may have recovered and be in use again.
+   */
+  private boolean failOver(long generation) {
+    return servers.size() > 1 && current.compareAndSet(generation, generation + 1);
   }
 
   /**
    * Aborts other requests to a server that hangs, so that they are retried
    * elsewhere.
    */
-  private void abortAll(int server) {
+  private void abortAll(long generation) {
     connections.forEach(
         (connection, of) -> {
-          if (of == server) {
+          if ((generation - of) % servers.size() == 0) {
             abort(connection);
           }
         });
