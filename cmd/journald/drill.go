@@ -45,11 +45,14 @@ func (p *process) drill(ctx context.Context, settings *config.Effective, name st
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	logger := slog.New(slog.NewTextHandler(p.err, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if err := node.Drill(ctx, node.Config{Settings: settings, Logger: logger, Environment: p.env}, r, dir); err != nil {
-		return restoreError(fmt.Errorf("a restore would fail: %w", err))
+		return restoreError(fmt.Errorf("a restore from %s would fail: %w", printable(backup.Absolute(name)), err))
 	}
 
 	fmt.Fprintf(p.out, "A restore works, and continues after record %d of %s. Nothing was changed.\n%s\n",
 		last, lastAt.Format(time.RFC3339), lossText(r.Mark, last, lastAt))
+	if !settings.Retention.IsOn() {
+		fmt.Fprintln(p.out, "A real restore also needs retention.keep (such as 720h), which this configuration lacks.")
+	}
 	return flaw
 }
 
@@ -63,5 +66,5 @@ func lossText(m *segment.Mark, last uint64, lastAt time.Time) string {
 	case m.Sequence > last:
 		return fmt.Sprintf("It would lose the last %s: at least %s.", ago(lastAt), plural(m.Sequence-last, "record"))
 	}
-	return fmt.Sprintf("It would lose at most the last %s, since the journal had no later record before that.", ago(m.Renewed))
+	return fmt.Sprintf("It would lose at most the last %s, since the archive was complete before that.", ago(m.Renewed))
 }

@@ -81,6 +81,8 @@ func (p *process) restore(ctx context.Context, effective *config.Effective, name
 		r.SourceLocation = backup.Absolute(name)
 	}
 
+	fmt.Fprintf(p.err, "Checking that no journal still writes to %s. Right after a crash this can take a minute.\n",
+		printable(backup.Absolute(effective.Archive.Location)))
 	logger := p.newLogger(effective.Log, new(slog.LevelVar))
 	sequence, err := node.Restore(ctx, node.Config{Settings: effective, Logger: logger, Environment: p.env}, r)
 	if err != nil {

@@ -64,11 +64,14 @@ func TestRestoreBesideProduction(t *testing.T) {
 	s.stop(syscall.SIGTERM, s.members...)
 	before := s.objects()
 	require.Contains(t, other.run("restore", "--drill", "--config", other.file()), "would lose at most")
+	require.Contains(t, other.run("restore", "--drill", s.path("archive")), "needs retention.keep")
+	empty := t.TempDir()
+	other.fails("a restore from "+empty+" would fail", "restore", "--drill", empty)
 	require.Equal(t, before, s.objects())
 	require.NoDirExists(t, other.path("m0"))
 
 	// Nothing tells a journal that is stopped for maintenance from a lost one.
-	other.run("restore", "--config", other.file())
+	require.Contains(t, other.run("restore", "--config", other.file()), "no journal still writes to "+s.path("archive"))
 	s.fails("`journald promote`", "serve", "--config", s.file())
 	s.run("promote", "--config", s.file())
 	s.start()
