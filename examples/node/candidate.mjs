@@ -4,10 +4,11 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const [group, component, name] = process.argv.slice(2);
+if (!name) throw new Error("usage: node candidate.mjs GROUP COMPONENT NAME");
 const servers = (process.env.JOURNALD_SERVER ?? "http://127.0.0.1:8086").split(",");
 const tokenFile = process.env.JOURNALD_TOKEN_FILE;
 const me = { candidate: name, incarnation: randomUUID() };
-let cursor = "", epoch = 0, deadline = 0, stopped = false;
+let cursor = "", logged = "", epoch = 0, deadline = 0, stopped = false;
 
 /** @param {string} route @param {object} [fields] */
 async function post(route, fields) {
@@ -39,5 +40,8 @@ while (!stopped) {
   const sent = performance.now();
   const answer = await post("campaign", { address: `http://${name}:8080`, cursor, epoch: sent < deadline ? epoch : 0, waitMs: 1000 });
   if (answer) [cursor, epoch, deadline] = [answer.cursor, answer.epoch, sent + answer.validForMs];
+  const note = [answer?.reason, answer?.warning].filter(Boolean).join("; ");
+  if (note && note !== logged) console.error(note);
+  logged = note;
   await sleep(answer?.askAgainInMs ?? 200);
 }

@@ -11,6 +11,8 @@ from typing import Any
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
+if len(sys.argv) != 4:
+    sys.exit(__doc__)
 group, component, name = sys.argv[1:]
 servers = os.environ.get("JOURNALD_SERVER", "http://127.0.0.1:8086").split(",")
 token_file, tls = os.environ.get("JOURNALD_TOKEN_FILE"), ssl.create_default_context()
@@ -29,7 +31,7 @@ def post(route: str, **fields: object) -> Any:
         print(url, error, file=sys.stderr)
         servers.append(servers.pop(0))
 
-def campaign(cursor: str = "") -> None:
+def campaign(cursor: str = "", logged: str = "") -> None:
     global epoch, deadline
     while True:
         with lock:
@@ -38,6 +40,9 @@ def campaign(cursor: str = "") -> None:
         if answer := post("campaign", address=f"http://{name}:8080", cursor=cursor, epoch=working_for, waitMs=1000):
             with lock:
                 cursor, epoch, deadline = answer["cursor"], answer["epoch"], sent + answer["validForMs"] / 1000
+            if (note := "; ".join(answer[key] for key in ("reason", "warning") if key in answer)) and note != logged:
+                print(note, file=sys.stderr)
+            logged = note
         time.sleep(answer["askAgainInMs"] / 1000 if answer else 0.2)
 
 signal.signal(signal.SIGTERM, signal.default_int_handler)

@@ -111,12 +111,14 @@ func TestAnyLanguage(t *testing.T) {
 	s.Follow(page(t, "guides/any-language"))
 
 	s.Link(root + "examples")
-	s.Start("python3 examples/python/candidate.py shop beat py >py.log")
+	s.Start("python3 examples/python/candidate.py shop beat py >py.log 2>py.err")
 	s.Await("grep -om1 works py.log", "works")
-	s.Start("node examples/node/candidate.mjs shop beat js >js.log")
+	s.Start("node examples/node/candidate.mjs shop beat js >js.log 2>js.err")
 	s.Await("journald get candidates shop | grep -o js", "js")
+	s.Await("grep -om1 'py leads' js.err", "py leads")
 	require.Contains(t, s.Run("journald drain py --reason update"), "js")
 	s.Await("grep -om1 works js.log", "works")
+	s.Await("grep -o update py.err | head -1", "update")
 	follow(s, "kill %3", "kill %2")
 	require.Equal(t, 2, strings.Count(s.Run("journald get events shop"), " leave "))
 }
