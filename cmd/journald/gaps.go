@@ -43,7 +43,7 @@ func (t *timelinePrinter) printGap(e *replay.Entry) error {
 	case e.What == replay.Unobserved:
 		cause = "not known: " + cmp.Or(e.Reason, e.Target+" was not observed")
 	case !e.BoundedUntil.IsZero() && !e.AtLeast:
-		cause += "; it may have worked for another " + roundDuration(policy.Duration(e.BoundedUntil.Sub(e.Since))).String()
+		cause += "; the former leader may have worked for another " + roundDuration(policy.Duration(e.BoundedUntil.Sub(e.Since))).String()
 	case e.AtLeast:
 		cause += "; the gap may have begun earlier"
 	}

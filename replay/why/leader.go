@@ -36,6 +36,9 @@ func (b *answerBuilder) addLeader() {
 		b.addPoint("leader", nil, "journald has not seen a leader of this election.")
 	case term == nil && b.lastTerm == nil:
 		b.addPoint("leader", nil, "Nobody has led yet%s.", b.observedLeaders())
+	case term == nil && b.component.IsJob():
+		b.addPoint("leader", nil, "Nobody leads, since this is a job between two runs.")
+		b.addPredecessor()
 	case term == nil:
 		b.addPoint("leader", nil, "Nobody leads.")
 		b.addPredecessor()
