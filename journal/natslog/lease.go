@@ -99,8 +99,9 @@ func (l *Log) NewLease(ttl time.Duration) *Lease {
 }
 
 // Acquire blocks until this instance holds the lease or ctx ends. The returned
-// context ends with ctx, or with the cause [ErrLeaseLost] before the lease
-// expires, by this process's clock. Call Release before the next Acquire.
+// context ends with ctx, or with the cause [ErrLeaseLost] when the lease
+// expires by this process's clock. A successor can be faster than that, so check
+// [Lease.IsCertain] before a write. Call Release before the next Acquire.
 func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 	if l.current != nil {
 		return nil, errors.New("acquire the lease: it was not released")

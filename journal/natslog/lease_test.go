@@ -61,7 +61,7 @@ func TestReleasedLeaseIsFree(t *testing.T) {
 }
 
 // An instance that is cut off has a successor soon after the end of its lease,
-// and loses its own lease before that.
+// and has stopped relying on the lease by then.
 func TestLeaseExpiresWhenCutOff(t *testing.T) {
 	for name, urls := range map[string]func(t *testing.T) (first string, all string, replicas int){
 		"one node": func(t *testing.T) (string, string, int) {
@@ -91,6 +91,8 @@ func TestLeaseExpiresWhenCutOff(t *testing.T) {
 			_, err = successor.Acquire(ctx)
 			require.NoError(t, err)
 			require.Less(t, time.Since(start), 10*testTTL)
+			require.False(t, lease.IsCertain())
+			<-held.Done()
 			require.ErrorIs(t, context.Cause(held), ErrLeaseLost)
 			release(t, successor)
 		})
