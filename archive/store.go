@@ -299,6 +299,8 @@ func (s *Store) readObject(ctx context.Context, snapshot Snapshot, read func([]b
 		err = fmt.Errorf("%w: %w", ErrGone, err)
 	case errors.Is(err, jetstream.ErrDigestMismatch):
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	case ctx.Err() != nil && !errors.Is(err, ctx.Err()): // the object store has its own errors for a timeout
+		err = fmt.Errorf("%w: %w", ctx.Err(), err)
 	}
 	if err != nil {
 		return fmt.Errorf("read the snapshot at %d: %w", snapshot.Sequence, err)

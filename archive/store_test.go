@@ -290,6 +290,6 @@ func TestSlowSnapshotIsNotDamaged(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	_, err = store.Text(ctx, one)
-	require.Error(t, err) // a timeout of the request, or of the context
+	require.ErrorIs(t, err, context.DeadlineExceeded)
 	require.NotErrorIs(t, err, archive.ErrDamaged)
 }

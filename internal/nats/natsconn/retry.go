@@ -22,6 +22,9 @@ func Retry(ctx context.Context, request func(context.Context) error) error {
 	for {
 		attemptCtx, cancel := context.WithTimeout(ctx, timeout)
 		err := request(attemptCtx)
+		if deadline, _ := attemptCtx.Deadline(); !time.Now().Before(deadline) {
+			<-attemptCtx.Done() // a read with the same deadline may have expired first
+		}
 		timedOut := attemptCtx.Err() != nil // err need not wrap DeadlineExceeded
 		cancel()
 

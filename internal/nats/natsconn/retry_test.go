@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,6 +47,25 @@ func TestRetryUntilAnswered(t *testing.T) {
 		require.NoError(t, natsconn.Retry(t.Context(), request))
 		require.Equal(t, 3, *attempts)
 		require.Equal(t, 3*time.Second, time.Since(began))
+	})
+}
+
+// The object store reads from a pipe with the deadline of the context, and either may expire first.
+func TestRetryAfterReadDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for range 1000 {
+			attempts := 0
+			require.NoError(t, natsconn.Retry(t.Context(), func(ctx context.Context) error {
+				if attempts++; attempts > 1 {
+					return nil
+				}
+				silent, _ := net.Pipe()
+				deadline, _ := ctx.Deadline()
+				require.NoError(t, silent.SetReadDeadline(deadline))
+				_, err := silent.Read(make([]byte, 1))
+				return err
+			}))
+		}
 	})
 }
 
