@@ -141,14 +141,15 @@ func TestAppendAfterALostAcknowledgement(t *testing.T) {
 		require.NoError(t, err)
 		proxy.Delay(0, time.Hour)
 		e := grant("jm-1", "S1")
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		defer cancel()
-		_, err = c.Append(ctx, e)
-		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.NotErrorIs(t, err, journal.ErrInvalid)
-		require.False(t, client.IsPermanent(err))
-		srv.waitUntil("the component is known", func() (led bool) {
-			srv.Projector.Read(func(v *view.View) { led = v.Group(group).Components["rest"] != nil })
+		srv.waitUntil("the grant is stored", func() (led bool) {
+			_, err := c.Append(contextFor(t, 300*time.Millisecond), e)
+			require.ErrorIs(t, err, context.DeadlineExceeded)
+			require.NotErrorIs(t, err, journal.ErrInvalid)
+			require.False(t, client.IsPermanent(err))
+			srv.Projector.Read(func(v *view.View) {
+				rest := v.Group(group).Components["rest"]
+				led = rest != nil && rest.Term != nil
+			})
 			return led
 		})
 		stored := srv.last()

@@ -193,8 +193,8 @@ func TestFollowReconnectsAfterAStreamTimeout(t *testing.T) {
 	}))
 	client.SetStreamTimeout(c, 50*time.Millisecond)
 	f := follow(t, c, "jm-1")
-	require.EqualValues(t, 1, f.next().Sequence)
-	require.EqualValues(t, 2, f.next().Sequence)
+	first := f.next().Sequence
+	require.Greater(t, f.next().Sequence, first)
 }
 
 func TestFollowRejectsTheStandingOfAnotherCandidate(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
@@ -148,10 +147,7 @@ func TestInvalidCandidateNames(t *testing.T) {
 // If a leader is gone and has no successor, its term stays open, but the API no
 // longer shows it as the leader.
 func TestExpiredLeaseIsNoLeader(t *testing.T) {
-	rules := policy.Default()
-	rules.Election = policy.Managed
-	rules.Lease = policy.Lease{Duration: policy.Duration(300e6), RenewEvery: policy.Duration(100e6), ReleaseWithin: policy.Duration(300e6)}
-	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
+	h := startWithShortLease(t)
 	h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
 	session := ""
 	h.until("a term has begun", func() bool {

@@ -218,7 +218,9 @@ func TestWaitPublished(t *testing.T) {
 		Defaults: policy.Default(), Groups: map[string]projector.Group{"flink": {Policy: policy.Default(), Targets: target}},
 	}})
 	h.appendAll(grantS1)
-	a := h.do("POST", "/v1/events?wait=published&timeout=50ms", "", confirmS1)
+	confirm := strings.Replace(confirmS1, "{", `{"id":"7",`, 1)
+	h.appendAll(confirm) // so that its verdict is known within any timeout
+	a := h.do("POST", "/v1/events?wait=published&timeout=50ms", "", confirm)
 	require.Equal(t, http.StatusGatewayTimeout, a.status, a.body)
 	p := problemOf(t, a)
 	require.Len(t, p.Events, 1, "the problem lists the stored events")

@@ -26,6 +26,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
@@ -201,6 +202,17 @@ func (h *harness) awaitPolicy(group string) {
 func (h *harness) until(name string, holds func() bool) {
 	h.tb.Helper()
 	wait.For{Every: 50 * time.Millisecond, Changed: h.projector.Changed}.Until(h.tb, name, holds)
+}
+
+// startWithShortLease starts a server with managed elections. A test can wait for the end
+// of a lease, and yet has time to confirm a grant on a busy machine.
+func startWithShortLease(t *testing.T) *harness {
+	t.Helper()
+	const lease = policy.Duration(3 * time.Second)
+	rules := policy.Default()
+	rules.Election = policy.Managed
+	rules.Lease = policy.Lease{Duration: lease, RenewEvery: lease / 12, ReleaseWithin: lease}
+	return start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
 }
 
 // answer is the answer to a request.

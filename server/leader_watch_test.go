@@ -12,8 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
 )
 
@@ -66,10 +64,7 @@ func TestWatchLeader(t *testing.T) {
 
 // No record follows the expiry of a lease, but the stream reports it.
 func TestWatchLeaderReportsExpiredLease(t *testing.T) {
-	rules := policy.Default()
-	rules.Election = policy.Managed
-	rules.Lease = policy.Lease{Duration: policy.Duration(300e6), RenewEvery: policy.Duration(100e6), ReleaseWithin: policy.Duration(300e6)}
-	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
+	h := startWithShortLease(t)
 	r := h.watchStanding("/v1/groups/g/components/web/leader", "")
 	require.Equal(t, "vacant", r.leader().State)
 	h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)

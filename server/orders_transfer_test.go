@@ -72,10 +72,7 @@ func TestTransferInNearlyFullJournal(t *testing.T) {
 // The order to transfer leadership to a candidate without heartbeats is
 // refused, also with force.
 func TestTransferToCandidateWithoutHeartbeat(t *testing.T) {
-	rules := policy.Default()
-	rules.Election = policy.Managed
-	rules.Lease = policy.Lease{Duration: policy.Duration(time.Second), RenewEvery: policy.Duration(250e6), ReleaseWithin: policy.Duration(time.Second)}
-	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
+	h := startWithShortLease(t)
 	stop := h.lead("a")
 	defer stop()
 	h.until("there is a leader", func() bool { return h.do("GET", "/v1/groups/g/components/web/leader", "", "").status == 200 })

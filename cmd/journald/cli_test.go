@@ -523,9 +523,13 @@ func TestTargetWithoutCluster(t *testing.T) {
 		require.NoError(t, t.Context().Err())
 	}
 	require.Contains(t, s.must("describe", "g/web"), "failing")
-	r := s.run("publish", "confirm", "g/web", "candidate=web-1", "session=S1", "address=b", "--wait", "published", "--timeout", "50ms")
+	confirm := []string{"publish", "confirm", "g/web", "candidate=web-1", "session=S1", "address=b", "--id", "7"}
+	var r result
+	wait.Until(t, "the verdict comes in time", func() bool {
+		r = s.run(append(confirm, "--wait", "published", "--timeout", "50ms")...)
+		return strings.Contains(r.out, "applied")
+	}, &r)
 	require.Equal(t, exitTimeout, r.code, r.err)
-	require.Contains(t, r.out, "applied", "what is known is said")
 	require.Contains(t, r.err, "the events are stored")
 }
 

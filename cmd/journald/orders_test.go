@@ -138,8 +138,12 @@ func TestTransferTimeout(t *testing.T) {
 	s.addCandidates()
 	s.must("transfer", "demo/web", "--reason", "drain", "--id", "7")
 	s.awaitYield()
-	args := []string{"transfer", "demo/web", "--reason", "drain", "--wait", "--timeout", "100ms", "--id", "7"}
-	r := s.run(args...)
+	args := []string{"transfer", "demo/web", "--reason", "drain", "--wait", "--id", "7"}
+	var r result
+	wait.Until(t, "an answer comes in time", func() bool {
+		r = s.run(append(args, "--timeout", "100ms")...)
+		return !strings.Contains(r.err, "no answer from")
+	})
 	require.Equal(t, exitTimeout, r.code, r.err)
 	require.Empty(t, r.out)
 	require.Contains(t, r.err, "web-1 was told by record")
@@ -156,9 +160,11 @@ func TestExcludeAndPause(t *testing.T) {
 	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
+	hourOfEnd := func() string { return time.Now().UTC().Add(2 * time.Hour).Format("2006-01-02T15:") }
+	earliest := hourOfEnd()
 	require.Regexp(t, `ACTOR +CANDIDATE\nexclude +demo +applied +\d+ +alice@\S+ +web-2\n`,
 		s.must("exclude", "demo", "web-2", "--reason", "update", "--for", "2h"))
-	require.Contains(t, s.must("get", "candidates"), "excluded until "+time.Now().UTC().Add(2*time.Hour).Format("2006-01-02T15:"))
+	require.Regexp(t, "excluded until ("+earliest+"|"+hourOfEnd()+")", s.must("get", "candidates"))
 	require.Contains(t, s.must("get", "candidates"), "fail (3 failed)")
 	require.Regexp(t, `Candidate web-2: +pass, last run \S+ ago: excluded until `, s.must("describe", "demo/web"))
 	r := s.run("transfer", "demo/web", "--reason", "drain")

@@ -105,7 +105,7 @@ func TestLeaseSurvivesLostAnswer(t *testing.T) {
 	proxy := newLossyProxy(t, server.Addr().String(), "$KV.", "KV_"+LeaseBucket)
 	l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
 	ctx := bounded(t, time.Minute)
-	lease := l.NewLease(testTTL)
+	lease := l.NewLease(10 * time.Second)
 	held, err := lease.Acquire(ctx)
 	require.NoError(t, err)
 	proxy.arm("answer lost")
