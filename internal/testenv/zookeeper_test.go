@@ -69,16 +69,20 @@ func TestZooKeeperRestartsWithItsData(t *testing.T) {
 	server := testenv.ZooKeeper(t)
 	require.Equal(t, 0, server.Leader(t.Context()))
 	require.Equal(t, []string{server.Addr(0)}, server.Servers())
-	client, events := zooKeeperClient(t, server.Servers()...)
+	// ZooKeeper 3.8 may never respond on a connection that it has accepted during its start.
+	gate := testenv.NewTCPProxy(t, server.Addr(0))
+	client, events := zooKeeperClient(t, gate.Addr())
 	write(t, client, "/a")
 	requireHolds(t, client, "/a")
 
 	require.NoError(t, server.Kill(0))
 	awaitSession(t, events, zk.StateDisconnected)
+	gate.Cut()
 	require.Equal(t, -1, server.Leader(t.Context()))
 	require.NoError(t, server.Start(0))
 	require.NoError(t, server.AwaitQuorum(t.Context()))
-	awaitSession(t, events, zk.StateHasSession)
+	gate.Resume()
+	wait.Until(t, "the client has a session", func() bool { return client.State() == zk.StateHasSession })
 	requireHolds(t, client, "/a")
 }
 
