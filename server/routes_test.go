@@ -262,10 +262,7 @@ func TestReadinessAfterAppendOutage(t *testing.T) {
 	mute := &atomic.Bool{}
 	h := start(t, options{appendTimeout: 50 * time.Millisecond, muted: mute})
 	h.until("an append is stored in time", func() bool { return h.post(grantS1).status == http.StatusCreated })
-	h.until("the group is configured", func() (configured bool) {
-		h.projector.Read(func(v *view.View) { configured = v.Group("flink").Configured != 0 })
-		return configured
-	})
+	h.awaitPolicy("flink")
 	mute.Store(true)
 	vain := func() {
 		t.Helper()

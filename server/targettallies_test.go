@@ -13,10 +13,7 @@ import (
 func TestReadinessReadsNoComponents(t *testing.T) {
 	h := start(t, options{settings: settingsWith(journal.Target{Name: "t", Kind: "test", Observe: true})})
 	h.appendAll(grantS1)
-	h.until("the group is configured", func() (configured bool) {
-		h.projector.Read(func(v *view.View) { configured = v.Group("flink").Configured != 0 })
-		return configured
-	})
+	h.awaitPolicy("flink")
 	expect := func(targets string) {
 		t.Helper()
 		require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, " targets: "+targets+"\n")
