@@ -514,10 +514,14 @@ func TestInvalidOptions(t *testing.T) {
 // A probe that fails at once does not prevent renewals. One that hangs does,
 // while the health checks go on.
 func TestProbeBeforeRenewals(t *testing.T) {
-	unblock, writes := make(chan struct{}), 0
-	r := startAgent(t, policy.External, func(c *LoadedConfig, _ *service) {
+	unblock := make(chan struct{})
+	r := startAgent(t, policy.External, func(c *LoadedConfig, s *service) {
 		c.probe = func(context.Context) error {
-			if writes++; writes > 3 {
+			// Counting calls would not do: one that returns late is followed by no renewal.
+			s.journal.mu.Lock()
+			renewals := s.journal.renewals
+			s.journal.mu.Unlock()
+			if renewals >= 3 {
 				<-unblock
 			}
 			return errors.New("no space left")
