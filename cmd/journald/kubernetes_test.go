@@ -109,7 +109,12 @@ groups:
 		return watched.MatchString(s.must("get", "leaders"))
 	}, s.must("get", "leaders", "-o", "wide"))
 	require.Regexp(t, `"phase": *"vacant"`, s.must("get", "leaders", "-o", "json"), "the journal itself has no leader")
-	require.Contains(t, s.must("why", "flink/restserver"), "only watched, shows http://jm-9:")
+	var why string
+	wait.Until(t, "both watches have reported", func() bool {
+		why = oneLine(s.must("why", "flink/restserver"))
+		return strings.Count(why, "only watched, shows http://jm-9:") == 2
+	}, wait.Last(&why))
+	require.Equal(t, 1, strings.Count(why, "as far as the journal was told"), why)
 	s.must("publish", "grant", "flink/restserver", "candidate=jm-1", "session=S1", "--wait", "applied")
 	r := s.run("diff", "flink/restserver")
 	require.Equal(t, exitNegative, r.code, r.out+r.err)
@@ -117,9 +122,9 @@ groups:
 	require.Regexp(t, `flink/restserver +theirs +observed +- +http://jm-9:8081 +-`, r.out)
 	require.Regexp(t, `flink/restserver +lock +observed +- +http://jm-9:8290 +-`, r.out)
 	require.Contains(t, r.err, "1 of 2 differ, 0 can't be read; 2 more are observed only.")
-	for !strings.Contains(s.must("describe", "flink/restserver"), "held by http://jm-9:8290") {
-		require.NoError(t, t.Context().Err())
-	}
+	wait.Until(t, "the lock is shown", func() bool {
+		return strings.Contains(s.must("describe", "flink/restserver"), "held by http://jm-9:8290")
+	})
 	require.Regexp(t, `Target theirs: +k8s/configmap, observed only\n  leader: +http://jm-9:8081 .*\n  lock: +held by http://jm-9:8290`,
 		s.must("describe", "flink/restserver"))
 	require.Contains(t, s.must("get", "leaders", "-o", "wide"), "theirs=observed")

@@ -153,9 +153,11 @@ func (b *answerBuilder) observedLeaders() string {
 	for _, spec := range b.group.Targets {
 		t := b.component.Targets[spec.Name]
 		if t != nil && t.Entry != nil && !b.group.KeepsInSync(&spec) {
-			text += fmt.Sprintf(", as far as the journal was told; %s, which is only watched, shows %s",
-				spec.Name, cmp.Or(t.Entry.Candidate, t.Entry.Address))
+			text += fmt.Sprintf("; %s, which is only watched, shows %s", spec.Name, cmp.Or(t.Entry.Candidate, t.Entry.Address))
 		}
 	}
-	return text
+	if text == "" {
+		return ""
+	}
+	return ", as far as the journal was told" + text
 }
