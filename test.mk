@@ -90,7 +90,7 @@ test-faults: testenv build elector releases ## run the tests with long outages, 
 
 .PHONY: elector
 elector:
-	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/elector ./internal/testenv/cmd/elector
+	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -tags servers -o bin/elector ./internal/testenv/cmd/elector
 
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
 # the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
@@ -140,7 +140,7 @@ chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build)
 # The workers of TestTruth. The locker is a module of its own, with the clients of etcd and Consul.
 .PHONY: chaos-workers
 chaos-workers:
-	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -o bin/worker ./test/chaos/cmd/worker
+	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -tags chaos -o bin/worker ./test/chaos/cmd/worker
 	@CGO_ENABLED=0 go -C kube build -modfile=newest.mod -buildvcs=false -ldflags=-s -o '$(abspath bin/worker-kube)' ./internal/cmd/worker
 	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 

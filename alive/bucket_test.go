@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -63,7 +63,7 @@ func (u *uncreatedStream) Stream(ctx context.Context, name string) (jetstream.St
 }
 
 func TestOpenWhileAnotherCreatesTheBucket(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	open(t, js, 1)
 	u := &uncreatedStream{js, 3}
@@ -75,12 +75,12 @@ func TestOpenWhileAnotherCreatesTheBucket(t *testing.T) {
 // three.
 func forEachClusterSize(t *testing.T, test func(t *testing.T, b *alive.Bucket, js jetstream.JetStream)) {
 	t.Run("one", func(t *testing.T) {
-		_, url := testenv.NATS(t)
+		_, url := natsenv.Server(t)
 		js := connect(t, url)
 		test(t, open(t, js, 1), js)
 	})
 	t.Run("three", func(t *testing.T) {
-		js := connect(t, testenv.NATSCluster(t, 3).URL())
+		js := connect(t, natsenv.Cluster(t, 3).URL())
 		test(t, open(t, js, 3), js)
 	})
 }
@@ -146,7 +146,7 @@ func TestExpireChecksRevision(t *testing.T) {
 
 // TestExpireMissingKey writes a tombstone as the first entry of a new bucket.
 func TestExpireMissingKey(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	b := open(t, connect(t, url), 1)
 	written, err := b.Expire(t.Context(), k1, tombstone(9), 0)
 	require.NoError(t, err)
@@ -158,7 +158,7 @@ func TestExpireMissingKey(t *testing.T) {
 // TestDeletedKeyCountsAsMissing deletes the key with a key-value client, which
 // leaves a marker.
 func TestDeletedKeyCountsAsMissing(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	ctx := t.Context()
@@ -195,7 +195,7 @@ func TestLostBucketIsCreatedAgain(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, url := testenv.NATS(t)
+			_, url := natsenv.Server(t)
 			js := connect(t, url)
 			b := open(t, js, 1)
 			old, err := b.Renew(t.Context(), k1, heartbeat("1"), 0)
@@ -216,7 +216,7 @@ func TestLostBucketIsCreatedAgain(t *testing.T) {
 // TestOpenCorrectsConfig opens a bucket that another client has created with
 // settings on which leases do not work.
 func TestOpenCorrectsConfig(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	_, err := js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: alive.Name, History: 5, TTL: time.Second})
 	require.NoError(t, err)
@@ -239,7 +239,7 @@ type faultyRequests struct {
 // openWithFaults opens a bucket whose writes can fail.
 func openWithFaults(t *testing.T) (*alive.Bucket, *faultyRequests) {
 	t.Helper()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	b, f := open(t, js, 1), &faultyRequests{conn: js.Conn()}
 	b.Intercept(f.intercept)
@@ -346,7 +346,7 @@ func (u *unreadable) Stream(ctx context.Context, name string) (jetstream.Stream,
 
 func TestLostAnswerIsResolvedWithoutARead(t *testing.T) {
 	ctx := t.Context()
-	js := &unreadable{JetStream: connect(t, testenv.NATSCluster(t, 3).URL())}
+	js := &unreadable{JetStream: connect(t, natsenv.Cluster(t, 3).URL())}
 	b, f := open(t, js, 3), &faultyRequests{}
 	b.Intercept(f.intercept)
 	revision, err := b.Renew(ctx, k1, heartbeat("1"), 0)
@@ -387,7 +387,7 @@ func TestLostAnswerIsResolvedWithoutARead(t *testing.T) {
 }
 
 func TestExistingBucketIsNotCreated(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	b, err := alive.Open(t.Context(), js, alive.Options{Existing: true, Logger: logger(t)})
 	require.NoError(t, err)
@@ -408,9 +408,9 @@ func TestExistingBucketIsNotCreated(t *testing.T) {
 // TestOpenRetriesLostRequests has a cluster that drops requests, as one that
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	for nth := range int64(2) {
-		js := testenv.NewLossy(t, url)
+		js := natsenv.NewLossy(t, url)
 		js.Lose(nth + 1)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -111,7 +112,7 @@ func TestFollow(t *testing.T) {
 }
 
 func TestChangesArriveInOrder(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	b := open(t, connect(t, url), 1)
 	e := startFollow(t, b)
 	e.waitFor("began")
@@ -128,7 +129,7 @@ func TestChangesArriveInOrder(t *testing.T) {
 // TestInvalidKeysAreIgnored has other clients write invalid keys and values. An
 // invalid value belongs to no incarnation.
 func TestInvalidKeysAreIgnored(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	e := startFollow(t, b)
@@ -164,7 +165,7 @@ func TestFollowDetectsLostBucket(t *testing.T) {
 // TestExpireOfMissingKeyRestartsWatch checks that a missing key is noticed when
 // its tombstone is written, since deletions are not reported.
 func TestExpireOfMissingKeyRestartsWatch(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	r := &candidate{t: t, b: b}
@@ -189,7 +190,7 @@ func TestFollowDetectsFailedConnection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			server, url := testenv.NATS(t)
+			server, url := natsenv.Server(t)
 			r := &candidate{t: t, b: open(t, connect(t, url), 1)}
 			proxy := testenv.NewTCPProxy(t, server.Addr().String())
 			e := startFollow(t, open(t, connect(t, "nats://"+proxy.Addr()), 1))

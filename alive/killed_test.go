@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 func TestMain(m *testing.M) {
-	if testenv.IsNATSNode() {
-		os.Exit(testenv.BeNATSNode())
+	if natsenv.IsNode() {
+		os.Exit(natsenv.BeNode())
 	}
 	os.Exit(m.Run())
 }
@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 // Renewals fail until there is a new leader, and earlier ones are not lost.
 func TestBucketSurvivesKilledLeader(t *testing.T) {
 	t.Parallel()
-	nodes := testenv.NewNATSProcesses(t, 3)
+	nodes := natsenv.NewProcesses(t, 3)
 	b := open(t, connect(t, nodes.URL()), 3)
 	r := &candidate{t: t, b: b}
 	e := startFollow(t, b)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -76,7 +77,7 @@ func TestConcurrentRenewals(t *testing.T) {
 // interrupt, and returns their errors.
 func renewUnanswered(t *testing.T, interrupt func(*nats.Conn, context.CancelFunc)) []error {
 	t.Helper()
-	server, url := testenv.NATS(t)
+	server, url := natsenv.Server(t)
 	open(t, connect(t, url), 1)
 	proxy := testenv.NewTCPProxy(t, server.Addr().String())
 	js := connect(t, "nats://"+proxy.Addr())
@@ -114,7 +115,7 @@ func TestCanceledRequestsAreForgotten(t *testing.T) {
 // TestCanceledRequestDoesNotAffectBatch cancels some requests of a batch,
 // perhaps the one that sends it.
 func TestCanceledRequestDoesNotAffectBatch(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	b := open(t, connect(t, url), 1)
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()

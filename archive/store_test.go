@@ -18,7 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/nats/identity"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
 )
@@ -223,7 +223,7 @@ func TestLostRequestsAreRepeated(t *testing.T) {
 	for nth := int64(1); nth <= 12; nth++ {
 		t.Run(fmt.Sprint(nth), func(t *testing.T) {
 			t.Parallel()
-			js := testenv.NewLossy(t, w.log.ClientURL())
+			js := natsenv.NewLossy(t, w.log.ClientURL())
 			s, err := archive.New(js, archive.Options{Records: w.log, MaxBytes: 100 << 20, Logger: w.logger})
 			require.NoError(t, err)
 			js.Lose(nth)

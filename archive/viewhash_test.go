@@ -11,7 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/sim/generate"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -83,7 +83,7 @@ func TestViewHashesAreReproducible(t *testing.T) {
 		testHashes(newTestArchiveOn(t, stream.Options{Embedded: &stream.Embedded{Dir: t.TempDir(), MaxStore: 1 << 30}, Importing: true}), func() {})
 	})
 	t.Run("three nodes", func(t *testing.T) {
-		nodes := testenv.NATSCluster(t, 3)
+		nodes := natsenv.Cluster(t, 3)
 		testHashes(newTestArchiveOn(t, stream.Options{URL: nodes.URL(), MaxBytes: 256 << 20, Replicas: 3, Importing: true}), func() {
 			for _, name := range []string{"n1", "n2", "n3"} {
 				nodes.StopNode(name)

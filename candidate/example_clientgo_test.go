@@ -1,6 +1,7 @@
-// The race detector would take a minute to compile all of client-go.
+// All of client-go takes minutes to compile, so the linter checks this example,
+// and make test and the race detector leave it out.
 
-//go:build !race
+//go:build servers && !race
 
 package candidate_test
 

@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journaldtest"
 )
 
@@ -48,7 +48,7 @@ func TestServerEndsAfterTheCleanupsOfItsTest(t *testing.T) {
 }
 
 func TestExternalNATS(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	require.Equal(t, url, journaldtest.NewServer(t, fmt.Sprintf("nats: {url: %q, maxBytes: 64MiB}", url)).NATSURL)
 }
 

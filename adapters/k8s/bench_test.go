@@ -21,6 +21,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -30,7 +31,7 @@ import (
 func BenchmarkPush(b *testing.B) {
 	config := kube.Config(b)
 	b.Run("target", func(b *testing.B) {
-		namespace := testenv.Namespace(b, config)
+		namespace := kubeenv.Namespace(b, config)
 		target := connect(b, config, journal.Target{Name: "cm", Kind: k8s.ConfigMap, Layout: k8s.Flink, Namespace: namespace, Object: "target"})
 		for n := uint64(1); b.Loop(); n++ {
 			_, err := target.Push(b.Context(), oneLeader(n, int(n)))
@@ -40,7 +41,7 @@ func BenchmarkPush(b *testing.B) {
 	b.Run("bare", func(b *testing.B) {
 		c, err := typed.NewForConfig(config)
 		require.NoError(b, err)
-		maps := c.ConfigMaps(testenv.Namespace(b, config))
+		maps := c.ConfigMaps(kubeenv.Namespace(b, config))
 		cm, err := maps.Create(b.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "bare"}}, metav1.CreateOptions{})
 		require.NoError(b, err)
 		for n := 0; b.Loop(); n++ {
@@ -67,7 +68,7 @@ const (
 // object. Those decode whole objects, and do not look for leaders.
 func BenchmarkObserve(b *testing.B) {
 	config := kube.Config(b)
-	namespace := testenv.Namespace(b, config)
+	namespace := kubeenv.Namespace(b, config)
 	c, err := typed.NewForConfig(config)
 	require.NoError(b, err)
 	for n := range objectCount {

@@ -26,6 +26,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/projector/conformance"
@@ -83,7 +84,7 @@ type layoutCase struct {
 type object struct {
 	layoutCase
 	config *rest.Config
-	faults *testenv.HTTPFaults
+	faults *kubeenv.HTTPFaults
 	proxy  *testenv.TCPProxy
 	gate   *writeGate
 	direct dynamic.ResourceInterface
@@ -93,8 +94,8 @@ func (s layoutCase) newObject(tb testing.TB) conformance.Object {
 	config := kube.Config(tb)
 	direct, err := dynamic.NewForConfig(config)
 	require.NoError(tb, err)
-	s.spec.Namespace = testenv.Namespace(tb, config)
-	o := &object{layoutCase: s, faults: testenv.NewHTTPFaults(tb, config), direct: direct.Resource(s.resource).Namespace(s.spec.Namespace)}
+	s.spec.Namespace = kubeenv.Namespace(tb, config)
+	o := &object{layoutCase: s, faults: kubeenv.NewHTTPFaults(tb, config), direct: direct.Resource(s.resource).Namespace(s.spec.Namespace)}
 	o.config = o.faults.Config()
 	o.gate = &writeGate{ended: tb.Context()}
 	o.config.Wrap(func(next http.RoundTripper) http.RoundTripper { return &gatedTransport{gate: o.gate, next: next} })
@@ -212,9 +213,9 @@ func (o *object) Fail(_ testing.TB, fault conformance.Fault) {
 	case conformance.NoFault:
 		o.faults.Set()
 	case conformance.NotApplied:
-		o.faults.Set(testenv.Fault{Match: testenv.Writes, Status: o.status})
+		o.faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Status: o.status})
 	case conformance.Applied:
-		o.faults.Set(testenv.Fault{Match: testenv.Writes, Status: o.status, Applied: true})
+		o.faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Status: o.status, Applied: true})
 	}
 }
 
@@ -310,7 +311,7 @@ type roundTripResult struct {
 }
 
 func (g *writeGate) take(r *http.Request) *heldWrite {
-	if !testenv.Writes(r) {
+	if !kubeenv.Writes(r) {
 		return nil
 	}
 	g.mu.Lock()

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -33,7 +33,7 @@ const electionLock = "druid-leaderelection-overlord"
 // startElector starts client-go's elector. stop ends it and releases the lock.
 func (w *workspace) startElector(identity string) (stop func()) {
 	w.Helper()
-	return testenv.StartElector(w, w.config, w.namespace, electionLock, identity)
+	return kubeenv.StartElector(w, w.config, w.namespace, electionLock, identity)
 }
 
 // awaitRenewals waits until the lock has been written n more times.

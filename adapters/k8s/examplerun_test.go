@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 func TestExamplePublishes(t *testing.T) {
 	config := kube.Config(t)
-	require.NoError(t, publishLeader(t.Context(), config, testenv.Namespace(t, config)))
+	require.NoError(t, publishLeader(t.Context(), config, kubeenv.Namespace(t, config)))
 }

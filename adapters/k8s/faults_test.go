@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -35,10 +36,10 @@ func oneLeader(sequence uint64, n int) *projector.Document {
 // once. client-go would wait and repeat the write, which may be stale by then.
 func TestThrottlingIsReported(t *testing.T) {
 	w := newWorkspace(t)
-	faults := testenv.NewHTTPFaults(t, w.config)
+	faults := kubeenv.NewHTTPFaults(t, w.config)
 	target := connect(t, faults.Config(), w.flink())
 	for status, unknown := range map[int]bool{http.StatusTooManyRequests: false, http.StatusServiceUnavailable: true} {
-		faults.Set(testenv.Fault{Match: testenv.Writes, Status: status, RetryAfter: 20 * time.Second})
+		faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Status: status, RetryAfter: 20 * time.Second})
 		before := faults.Count()
 		_, err := target.Push(t.Context(), oneLeader(7, 1))
 		var after *projector.RetryAfter
@@ -51,7 +52,7 @@ func TestThrottlingIsReported(t *testing.T) {
 			require.NotErrorIs(t, err, projector.ErrUnknownOutcome)
 		}
 	}
-	faults.Set(testenv.Fault{Status: http.StatusTooManyRequests, RetryAfter: time.Second})
+	faults.Set(kubeenv.Fault{Status: http.StatusTooManyRequests, RetryAfter: time.Second})
 	_, err := target.Push(t.Context(), oneLeader(7, 1))
 	var after *projector.RetryAfter
 	require.ErrorAs(t, err, &after, "a throttled read")
@@ -83,7 +84,7 @@ func TestConnectionBreaksDuringWrite(t *testing.T) {
 	written := make(chan struct{}, 1)
 	away.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return roundTrip(func(r *http.Request) (*http.Response, error) {
-			if !testenv.Writes(r) {
+			if !kubeenv.Writes(r) {
 				return next.RoundTrip(r)
 			}
 			on := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { written <- struct{}{} }}
@@ -129,14 +130,14 @@ func markFresh(doc *projector.Document) *projector.Document {
 
 func TestCancelledWriteIsAnUnknownOutcome(t *testing.T) {
 	w := newWorkspace(t)
-	faults := testenv.NewHTTPFaults(t, w.config)
+	faults := kubeenv.NewHTTPFaults(t, w.config)
 	ctx, cancel := context.WithCancel(t.Context())
 	config := interceptRequests(faults.Config(), func(r *http.Request) {
-		if testenv.Writes(r) {
+		if kubeenv.Writes(r) {
 			time.AfterFunc(50*time.Millisecond, cancel)
 		}
 	})
-	faults.Set(testenv.Fault{Match: testenv.Writes, Hang: true})
+	faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Hang: true})
 	_, err := connect(t, config, w.flink()).Push(ctx, oneLeader(7, 1))
 	require.ErrorIs(t, err, projector.ErrUnknownOutcome)
 	_, err = connect(t, config, w.flink()).Push(ctx, oneLeader(7, 1))

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -68,8 +68,8 @@ func TestTargetsShareAWatch(t *testing.T) {
 func TestHandlerAddedDuringOutage(t *testing.T) {
 	w := newWorkspace(t)
 	w.createFlinkObject("jm-1", map[string]string{flinkPrefix + "restserver": session1 + ",a"})
-	faults := testenv.NewHTTPFaults(t, w.config)
-	faults.Set(testenv.Fault{Match: isList, Status: http.StatusForbidden})
+	faults := kubeenv.NewHTTPFaults(t, w.config)
+	faults.Set(kubeenv.Fault{Match: isList, Status: http.StatusForbidden})
 	entries, election := w.entriesAndElection(newClient(t, faults.Config()))
 	require.True(t, observe(t, entries).next().Gap)
 	obs := observe(t, election)

@@ -14,13 +14,13 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
 
-var kube testenv.SharedKubernetes
+var kube kubeenv.SharedKubernetes
 
 func TestMain(m *testing.M) {
 	if os.Getenv(renewalsVariable) == "" {
@@ -52,7 +52,7 @@ func newWorkspace(t *testing.T) *workspace { return newWorkspaceIn(t, kube.Confi
 // newWorkspaceIn uses the API server of config.
 func newWorkspaceIn(t *testing.T, config *rest.Config) *workspace {
 	t.Helper()
-	return &workspace{T: t, config: config, namespace: testenv.Namespace(t, config), clientset: clientset.New(t, config)}
+	return &workspace{T: t, config: config, namespace: kubeenv.Namespace(t, config), clientset: clientset.New(t, config)}
 }
 
 func (w *workspace) flink() journal.Target {

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -19,7 +19,7 @@ import (
 // object once it is back. Then it restores etcd from a backup, after which
 // revisions are assigned a second time.
 func TestWatchSurvivesRestartAndRestore(t *testing.T) {
-	own := testenv.NewKubernetes(t)
+	own := kubeenv.NewKubernetes(t)
 	w := newWorkspaceIn(t, own.Config)
 	away, proxy := w.throughProxy()
 	target := connect(t, away, w.flink())

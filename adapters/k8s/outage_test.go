@@ -28,7 +28,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -37,12 +37,12 @@ import (
 func isWatch(r *http.Request) bool { return r.URL.Query().Get("watch") != "" }
 
 func isList(r *http.Request) bool {
-	return !testenv.Writes(r) && !isWatch(r) && r.URL.Query().Get("fieldSelector") != ""
+	return !kubeenv.Writes(r) && !isWatch(r) && r.URL.Query().Get("fieldSelector") != ""
 }
 
 // TestWatchSurvivesErrorResponses covers failures of lists and of watches.
 func TestWatchSurvivesErrorResponses(t *testing.T) {
-	for name, fault := range map[string]testenv.Fault{
+	for name, fault := range map[string]kubeenv.Fault{
 		"410 Gone":              {Match: isWatch, Status: http.StatusGone},
 		"429":                   {Match: isWatch, Status: http.StatusTooManyRequests, RetryAfter: time.Second},
 		"403":                   {Match: isWatch, Status: http.StatusForbidden},
@@ -52,7 +52,7 @@ func TestWatchSurvivesErrorResponses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t)
-			faults := testenv.NewHTTPFaults(t, w.config)
+			faults := kubeenv.NewHTTPFaults(t, w.config)
 			w.push(connect(t, w.config, w.flink()), oneLeader(7, 0))
 			faults.Set(fault)
 			obs := observe(t, connect(t, faults.Config(), w.flink()))
@@ -189,9 +189,9 @@ func TestWatchTimesOutWithoutResponse(t *testing.T) {
 	for name, hangs := range map[string]func(*http.Request) bool{"a list": isList, "a watch": isWatch} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t)
-			faults := testenv.NewHTTPFaults(t, w.config)
+			faults := kubeenv.NewHTTPFaults(t, w.config)
 			w.push(connect(t, w.config, w.flink()), oneLeader(7, 0))
-			faults.Set(testenv.Fault{Match: hangs, Hang: true})
+			faults.Set(kubeenv.Fault{Match: hangs, Hang: true})
 			logs := newLogRecorder()
 			obs := observe(t, logs.connectWithShortTimeouts(t, faults.Config(), w))
 			require.Contains(t, logs.next(t, slog.LevelWarn), "context ")

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // requests records the methods of a client's requests.
@@ -54,7 +54,7 @@ func recordMethods(config *rest.Config) (*rest.Config, *requests) {
 func interruptWrites(config *rest.Config) (_ *rest.Config, between func(func())) {
 	happens := make(chan func(), 1)
 	return interceptRequests(config, func(r *http.Request) {
-		if !testenv.Writes(r) {
+		if !kubeenv.Writes(r) {
 			return
 		}
 		select {

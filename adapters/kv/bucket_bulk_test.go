@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 func TestConcurrentPushesAreAllWritten(t *testing.T) {
 	const keys = 2500
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 1, false)...))
 	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 2, false)...), "based on the revisions in the acknowledgements")

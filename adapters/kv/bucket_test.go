@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -21,7 +22,7 @@ import (
 func logger(tb testing.TB) *slog.Logger { return slog.New(slog.NewTextHandler(tb.Output(), nil)) }
 
 func TestBucketIsReadableByAnyClient(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	bucket := open(t, js)
 	_, err := bucket.Push(t.Context(), document("flink.prod", "job/a:1", 7, someLeader("b=2", "a=1")))
@@ -48,7 +49,7 @@ func TestBucketIsReadableByAnyClient(t *testing.T) {
 }
 
 func TestChangedPhaseIsWritten(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	doc := document("g", "c", 7, someLeader())
 	push(t, bucket, doc)
@@ -67,7 +68,7 @@ func push(t *testing.T, bucket *kv.Bucket, doc *projector.Document) projector.Re
 }
 
 func TestInvalidValueIsReplaced(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	bucket := open(t, js)
 	plain, err := js.KeyValue(t.Context(), kv.Name)
@@ -78,7 +79,7 @@ func TestInvalidValueIsReplaced(t *testing.T) {
 }
 
 func TestDocumentWithSeveralComponentsIsRefused(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	doc := document("g", "c", 7, someLeader())
 	doc.Entries["d"] = projector.Entry{}
@@ -90,7 +91,7 @@ func TestDocumentWithSeveralComponentsIsRefused(t *testing.T) {
 }
 
 func TestTooLargeValueIsPermanent(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	_, err := bucket.Push(t.Context(), document("g", "c", 7, someLeader("p="+string(make([]byte, 2<<20)))))
 	require.ErrorIs(t, err, projector.ErrPermanent)
@@ -102,7 +103,7 @@ func TestOpenRefusesANonDurableBucket(t *testing.T) {
 		"age":    {Bucket: kv.Name, TTL: time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, url := testenv.NATS(t)
+			_, url := natsenv.Server(t)
 			js := connect(t, url)
 			_, err := js.CreateKeyValue(t.Context(), config)
 			require.NoError(t, err)
@@ -113,7 +114,7 @@ func TestOpenRefusesANonDurableBucket(t *testing.T) {
 }
 
 func TestOpenUsesAnExistingBucket(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	_, err := js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: kv.Name, History: 3})
 	require.NoError(t, err)
@@ -128,7 +129,7 @@ func TestOpenUsesAnExistingBucket(t *testing.T) {
 // TestNewestRetriesWithoutResponders deletes the bucket's stream, so that no
 // server responds, as in a cluster that has just created it.
 func TestNewestRetriesWithoutResponders(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	bucket := open(t, js)
 	require.NoError(t, js.DeleteStream(t.Context(), "KV_leaders"))
@@ -152,9 +153,9 @@ func TestNewestRetriesWithoutResponders(t *testing.T) {
 // TestOpenRetriesLostRequests drops requests, as a cluster does that has just
 // started.
 func TestOpenRetriesLostRequests(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	for nth := range int64(3) {
-		js := testenv.NewLossy(t, url)
+		js := natsenv.NewLossy(t, url)
 		js.Lose(nth + 1)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
@@ -165,13 +166,13 @@ func TestOpenRetriesLostRequests(t *testing.T) {
 }
 
 func TestOpenNeedsALogger(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	_, err := kv.Open(t.Context(), connect(t, url), kv.Options{})
 	require.Error(t, err)
 }
 
 func TestClosedBucketRefuses(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	require.NoError(t, bucket.Close(t.Context()))
 	_, err := bucket.Push(t.Context(), document("g", "c", 7, someLeader()))
@@ -199,7 +200,7 @@ func pushAll(tb testing.TB, bucket *kv.Bucket, n int, sequence uint64, fresh boo
 // that the server refuses the batches with them.
 func TestOneConflictFailsOneWrite(t *testing.T) {
 	const keys = 300
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	bucket := open(t, js)
 	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 1, false)...))
@@ -224,7 +225,7 @@ func TestOneConflictFailsOneWrite(t *testing.T) {
 // keys are written. Each acknowledged write must be stored.
 func TestConnectionBreaksDuringBatch(t *testing.T) {
 	const keys = 200
-	server, url := testenv.NATS(t)
+	server, url := natsenv.Server(t)
 	proxy := testenv.NewTCPProxy(t, server.Addr().String())
 	bucket := open(t, connect(t, "nats://"+proxy.Addr()))
 	reader := open(t, connect(t, url))
@@ -255,7 +256,7 @@ func TestConnectionBreaksDuringBatch(t *testing.T) {
 // without a batch.
 func TestConcurrentWritesShareBatches(t *testing.T) {
 	const keys = 256
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	bucket := open(t, js)
 	push(t, bucket, document("g", "alone", 1, someLeader()))
@@ -280,7 +281,7 @@ func TestConcurrentWritesShareBatches(t *testing.T) {
 func BenchmarkPush(b *testing.B) {
 	for _, keys := range []int{1, 256} {
 		b.Run(fmt.Sprintf("keys=%d/bucket", keys), func(b *testing.B) {
-			_, url := testenv.NATS(b)
+			_, url := natsenv.Server(b)
 			bucket := open(b, connect(b, url))
 			sequence := uint64(1)
 			require.NoError(b, errors.Join(pushAll(b, bucket, keys, sequence, false)...))
@@ -291,7 +292,7 @@ func BenchmarkPush(b *testing.B) {
 			b.ReportMetric(float64(b.N*keys)/b.Elapsed().Seconds(), "writes/s")
 		})
 		b.Run(fmt.Sprintf("keys=%d/plain", keys), func(b *testing.B) {
-			_, url := testenv.NATS(b)
+			_, url := natsenv.Server(b)
 			js := connect(b, url)
 			open(b, js)
 			plain, err := js.KeyValue(b.Context(), kv.Name)

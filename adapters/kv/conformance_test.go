@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/projector/conformance"
@@ -38,7 +39,7 @@ type object struct {
 }
 
 func newObject(tb testing.TB) conformance.Object {
-	server, url := testenv.NATS(tb)
+	server, url := natsenv.Server(tb)
 	o := &object{
 		gate:  &writeGate{ended: make(chan struct{})},
 		proxy: testenv.NewTCPProxy(tb, server.Addr().String()),

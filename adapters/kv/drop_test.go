@@ -5,11 +5,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 func TestDropSparesANameThatHasReturned(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	bucket := open(t, connect(t, url))
 	has := func(component string) bool {
 		_, ok, err := bucket.Get(t.Context(), "g", component)

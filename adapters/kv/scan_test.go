@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/kv"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -21,7 +21,7 @@ import (
 // A takeover reads the keys of the newest records one by one, and all others in one scan.
 func TestTakeoverScansTheBucket(t *testing.T) {
 	const components, news = 3000, 2000
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	l, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
 	require.NoError(t, err)
@@ -112,7 +112,7 @@ func (unclosedWatcher) Stop() error                               { return nil }
 
 // A shutdown right after a takeover waits for the scan.
 func TestScanEndsIfCanceledWhileItsWatchStarts(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	bucket, ended := open(t, cancelingJetStream{connect(t, url), cancel}), make(chan error, 1)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive/ledger"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/replay/seal"
 )
@@ -19,7 +19,7 @@ func (c cutAt) AskLastCut(context.Context) (uint64, error)      { return uint64(
 func (cutAt) Tile(context.Context, int, uint64) ([]byte, error) { return []byte("archived"), nil }
 
 func TestTrimLeavesNoKeys(t *testing.T) {
-	w := newTestLedgerOn(t, testenv.NATSCluster(t, 3).URL(), 3)
+	w := newTestLedgerOn(t, natsenv.Cluster(t, 3).URL(), 3)
 	w.appendEvents(1)
 	w.seal()
 	js := w.log.JetStream()

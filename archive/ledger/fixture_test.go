@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive/ledger"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -33,7 +33,7 @@ type testLedger struct {
 
 func newTestLedger(t *testing.T) *testLedger {
 	t.Helper()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	return newTestLedgerOn(t, url, 1)
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive/ledger"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
@@ -258,7 +258,7 @@ func TestSealerOptionsAreRequired(t *testing.T) {
 
 // A journal on three nodes is sealed while one of them is down.
 func TestSealsOnThreeNodes(t *testing.T) {
-	cluster := testenv.NATSCluster(t, 3)
+	cluster := natsenv.Cluster(t, 3)
 	w := newTestLedgerOn(t, cluster.URL(), 3)
 	w.appendEvents(700)
 	k := w.seal()
@@ -281,11 +281,11 @@ func TestSealsOnThreeNodes(t *testing.T) {
 
 // A cluster that has just started drops some requests.
 func TestLostRequestIsRepeated(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	w := newTestLedgerOn(t, url, 1)
 	w.appendEvents(10)
 	w.seal()
-	js := testenv.NewLossy(t, url)
+	js := natsenv.NewLossy(t, url)
 	js.Lose(1)
 	newest, err := ledger.New(js, 1).Newest(t.Context())
 	require.NoError(t, err)

@@ -13,13 +13,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // TestServeWithServiceAccounts uses the token that a pod has for journald.
 func TestServeWithServiceAccounts(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	client, err := typed.NewForConfig(cluster)
 	require.NoError(t, err)
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "web"}}

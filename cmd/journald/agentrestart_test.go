@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -43,7 +44,7 @@ func restartingJournald(t *testing.T) *restartable {
 // restart kills that server, and its data in memory is lost, such as
 // heartbeats.
 func restartingNATS(t *testing.T) *restartable {
-	server := testenv.NewNATSProcesses(t, 1)
+	server := natsenv.NewProcesses(t, 1)
 	file := managedConfig(t)
 	more := fmt.Appendf(nil, "nats: {embedded: false, url: %q, maxBytes: 64MiB}\n", server.URL())
 	text, err := os.ReadFile(file)

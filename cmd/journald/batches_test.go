@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -23,7 +23,7 @@ func TestBatchesBesideTheObserver(t *testing.T) {
 	const elections = 40
 	cluster := kube.Config(t)
 	cluster.QPS = -1
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	client, err := coordination.NewForConfig(cluster)
 	require.NoError(t, err)
 	name := filepath.Join(t.TempDir(), "journald.yaml")

@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -231,7 +232,7 @@ func TestSecondIssuerOfServiceAccounts(t *testing.T) {
 func TestSessionHoldsOnAllInstances(t *testing.T) {
 	t.Parallel()
 	provider, address, dir := idp.Start(t), testenv.FreeAddresses(t, 1)[0], t.TempDir()
-	_, natsURL := testenv.NATS(t)
+	_, natsURL := natsenv.Server(t)
 	files := &accessTest{dir: dir}
 	config := files.write(t, "journald.yaml", fmt.Sprintf(`
 nats: {url: %q, maxBytes: 64MiB}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -226,7 +226,7 @@ func TestFinishedJobIsNoDowntime(t *testing.T) {
 
 func TestBlindObserverIsNoAllClear(t *testing.T) {
 	t.Parallel()
-	_, other := testenv.NATS(t) // no etcd answers there
+	_, other := natsenv.Server(t) // no etcd answers there
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	text := fmt.Appendf(nil, "observe: {etcd: {servers: [%q], prefix: /apps}}", strings.Replace(other, "nats:", "http:", 1))
 	require.NoError(t, os.WriteFile(file, text, 0o600))

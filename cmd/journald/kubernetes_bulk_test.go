@@ -15,14 +15,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // A full ConfigMap shows the next leaders of its components. An alert names the
 // component for which it has no room, until there is some.
 func TestFullConfigMap(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	client, err := typed.NewForConfig(cluster)
 	require.NoError(t, err)
 	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "leaders"}, Data: map[string]string{"others": strings.Repeat("x", 15<<16-100)}}

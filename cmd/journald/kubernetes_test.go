@@ -17,13 +17,13 @@ import (
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 func TestServeWithKubernetes(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	name := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(name, fmt.Appendf(nil, `
 groups:
@@ -54,7 +54,7 @@ groups:
 // One command shows who leads the elections of a cluster.
 func TestServeObservesKubernetes(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	client, err := coordination.NewForConfig(cluster)
 	require.NoError(t, err)
 	holder, seconds, now := "operator-1_c0ffee", int32(3600), metav1.NowMicro()
@@ -80,7 +80,7 @@ func TestServeObservesKubernetes(t *testing.T) {
 // An entry that journald did not write stays, beside an observed election.
 func TestDiffWithKubernetes(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	name := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(name, fmt.Appendf(nil, `
 groups:
@@ -132,7 +132,7 @@ groups:
 
 func TestScenarioOnKubernetes(t *testing.T) {
 	cluster := kube.Config(t)
-	namespace := testenv.Namespace(t, cluster)
+	namespace := kubeenv.Namespace(t, cluster)
 	path := filepath.Join(t.TempDir(), "shown.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(`
 name: shown

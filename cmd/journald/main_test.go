@@ -11,14 +11,15 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
-var kube testenv.SharedKubernetes
+var kube kubeenv.SharedKubernetes
 
 func TestMain(m *testing.M) {
-	if testenv.IsNATSNode() {
-		os.Exit(testenv.BeNATSNode())
+	if natsenv.IsNode() {
+		os.Exit(natsenv.BeNode())
 	}
 	_ = flag.Set("test.parallel", "4") // the tests mostly wait; the command line overrides it
 	os.Exit(kube.Run(m))

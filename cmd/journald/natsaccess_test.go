@@ -24,6 +24,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -392,7 +393,7 @@ func TestNATSPermissionsArguments(t *testing.T) {
 	for _, variable := range regexp.MustCompile(`NATS_PASSWORD_\w+`).FindAllString(printed.out, -1) {
 		t.Setenv(variable, "secret")
 	}
-	testenv.NATS(t, func(o *natsd.Options) {
+	natsenv.Server(t, func(o *natsd.Options) {
 		require.NoError(t, o.ProcessConfigFile(n.write(t, "nats.conf", printed.out)))
 		require.Len(t, o.Users, 7)
 		require.Len(t, o.Accounts, 7)

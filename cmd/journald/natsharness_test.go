@@ -18,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -108,7 +109,7 @@ accounts {
 }
 authorization {timeout: 60}
 `)
-	_, n.nats = testenv.NATS(t, func(o *natsd.Options) { require.NoError(t, o.ProcessConfigFile(file)) })
+	_, n.nats = natsenv.Server(t, func(o *natsd.Options) { require.NoError(t, o.ProcessConfigFile(file)) })
 	n.replace(t, "journald.yaml", "auth:", "nats: {identities: true, maxBytes: 64MiB}\nauth:")
 	n.start(t, "--nats-url", strings.Replace(n.nats, "//", "//journald:123456@", 1))
 	return n

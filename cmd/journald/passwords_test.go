@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 // No command prints the password of a server's URL. Port 1 refuses connections.
@@ -38,7 +38,7 @@ func TestPasswordsAreNotPrinted(t *testing.T) {
 func TestStartPrintsNoPassword(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
-	url := strings.Replace(testenv.NATSCluster(t, 1).URL(), "://", "://bob:secret@", 1)
+	url := strings.Replace(natsenv.Cluster(t, 1).URL(), "://", "://bob:secret@", 1)
 	s := serve(t, "--config", file, "--nats-url", url)
 	require.Zero(t, s.end(errTerminated))
 	require.Contains(t, s.log.String(), "NATS clients: nats://***@")

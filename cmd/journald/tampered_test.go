@@ -23,7 +23,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/archive/ledger"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
@@ -35,14 +35,14 @@ import (
 // on disk.
 type exposedServer struct {
 	*testServer
-	nodes *testenv.NATSNodes
+	nodes *natsenv.Nodes
 	js    jetstream.JetStream
 }
 
 // expose starts a server with 200 sealed grants and a snapshot.
 func expose(t *testing.T) *exposedServer {
 	t.Helper()
-	nodes := testenv.NATSCluster(t, 1)
+	nodes := natsenv.Cluster(t, 1)
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
 	s := &exposedServer{nodes: nodes}

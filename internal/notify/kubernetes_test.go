@@ -19,8 +19,8 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -28,12 +28,12 @@ import (
 
 func TestKubernetesEvents(t *testing.T) {
 	t.Parallel()
-	admin := testenv.NewKubernetes(t).Config
-	namespace, kube := testenv.Namespace(t, admin), clientset.New(t, admin)
+	admin := kubeenv.NewKubernetes(t).Config
+	namespace, kube := kubeenv.Namespace(t, admin), clientset.New(t, admin)
 	limited := rest.CopyConfig(admin)
 	limited.Impersonate.UserName = "journald"
 	c := settings(t)
-	c.Kubernetes.Kubeconfig = testenv.Kubeconfig(t, limited)
+	c.Kubernetes.Kubeconfig = kubeenv.Kubeconfig(t, limited)
 	c.Notifications.Receivers = []config.Receiver{{Name: "events", Kind: config.KubernetesEvents, Namespace: namespace}}
 	c.Groups = []config.Group{{Name: "slow", Policy: c.Defaults.Policy}}
 	c.Groups[0].Policy.ConfirmWithin = policy.Duration(time.Second)

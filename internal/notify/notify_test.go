@@ -16,7 +16,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay/why"
 )
@@ -205,7 +205,7 @@ func TestTooLargeMessageIsSplit(t *testing.T) {
 
 func TestStandbyTakesOverAnUnfinishedMessage(t *testing.T) {
 	t.Parallel()
-	_, servers := testenv.NATS(t)
+	_, servers := natsenv.Server(t)
 	hook := newReceiver(t, "hook", config.Webhook)
 	open := func(name string) *instance {
 		c := settings(t, hook)

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 // Alertmanager starts Debian's Alertmanager with a configuration, until the end
@@ -22,7 +24,7 @@ func Alertmanager(tb testing.TB, configuration string) *HTTPServer {
 
 	address := FreeAddresses(tb, 1)[0]
 	return startHTTPServer(tb, &HTTPServer{
-		member:  member{name: "alertmanager"},
+		Member:  child.Member{Name: "alertmanager"},
 		address: address,
 		program: program,
 		health:  "/-/ready",

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 const consulVersion = "1.7.3" // conda-forge's newest
@@ -29,7 +31,7 @@ func Consul(tb testing.TB) *HTTPServer {
 	}
 
 	return startHTTPServer(tb, &HTTPServer{
-		member:  member{name: "consul"},
+		Member:  child.Member{Name: "consul"},
 		address: addresses[0],
 		program: program,
 

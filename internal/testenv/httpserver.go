@@ -11,16 +11,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/testenv/child"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
+
+const startTimeout = 2 * time.Minute // other tests may run beside this one
 
 // HTTPServer runs a server with an HTTP API, such as etcd or Consul, as a child
 // process. A test can Kill and Start it to simulate a crash: it comes back with
 // the same address and files. Its methods fail the test on an error.
 type HTTPServer struct {
-	member
+	child.Member
 	tb     testing.TB
-	reaper *reaper
+	reaper *child.Reaper
 
 	address string
 	program string
@@ -40,7 +43,7 @@ func Etcd(tb testing.TB) *HTTPServer {
 	addresses := FreeAddresses(tb, 2)
 	client, peer := "http://"+addresses[0], "http://"+addresses[1]
 	return startHTTPServer(tb, &HTTPServer{
-		member:  member{name: "etcd"},
+		Member:  child.Member{Name: "etcd"},
 		address: addresses[0],
 		program: binaries.Etcd,
 		health:  "/health",
@@ -60,7 +63,7 @@ func Etcd(tb testing.TB) *HTTPServer {
 // has failed, it logs the server's output.
 func startHTTPServer(tb testing.TB, s *HTTPServer) *HTTPServer {
 	tb.Helper()
-	r, err := startReaper()
+	r, err := child.StartReaper()
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -68,10 +71,10 @@ func startHTTPServer(tb testing.TB, s *HTTPServer) *HTTPServer {
 
 	tb.Cleanup(func() {
 		if tb.Failed() {
-			tb.Log(&s.output)
+			tb.Log(&s.Output)
 		}
-		if err := errors.Join(s.kill(), r.reap()); err != nil {
-			tb.Errorf("stopping %s: %v", s.name, err)
+		if err := errors.Join(s.Member.Kill(), r.Reap()); err != nil {
+			tb.Errorf("stopping %s: %v", s.Name, err)
 		}
 	})
 	s.Start()
@@ -102,16 +105,16 @@ func (s *HTTPServer) URL() string { return "http://" + s.address }
 func (s *HTTPServer) Start() {
 	s.tb.Helper()
 	var err error
-	if s.process, err = s.reaper.start(s.name, &s.output, s.program, s.args...); err != nil {
+	if s.Process, err = s.reaper.Start(s.Name, &s.Output, s.program, s.args...); err != nil {
 		s.tb.Fatal(err)
 	}
 
-	wait.For{AtMost: cmp.Or(s.within, startTimeout)}.Until(s.tb, s.name+" is ready", func() bool {
-		if err := s.failure(); err != nil {
+	wait.For{AtMost: cmp.Or(s.within, startTimeout)}.Until(s.tb, s.Name+" is ready", func() bool {
+		if err := s.Failure(); err != nil {
 			s.tb.Fatal(err)
 		}
 		return s.ready()
-	}, &s.output)
+	}, &s.Output)
 }
 
 func (s *HTTPServer) ready() bool {
@@ -136,8 +139,8 @@ func (s *HTTPServer) ready() bool {
 // Kill kills the server and waits for its end. Its data remains.
 func (s *HTTPServer) Kill() {
 	s.tb.Helper()
-	if err := s.kill(); err != nil {
-		s.tb.Fatal(fmt.Errorf("killing %s: %w", s.name, err))
+	if err := s.Member.Kill(); err != nil {
+		s.tb.Fatal(fmt.Errorf("killing %s: %w", s.Name, err))
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 const (
@@ -51,7 +53,7 @@ func Keycloak(tb testing.TB, name string, realm []byte) *HTTPServer {
 	host, port, err := net.SplitHostPort(address)
 	require.NoError(tb, err)
 	return startHTTPServer(tb, &HTTPServer{
-		member:  member{name: "keycloak"},
+		Member:  child.Member{Name: "keycloak"},
 		address: address,
 		program: filepath.Join(dir, "bin", "kc.sh"),
 		health:  "/realms/" + name,

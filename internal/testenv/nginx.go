@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 // Nginx starts nginx at address until the end of the test. It passes the requests
@@ -41,7 +43,7 @@ http {
 }
 `, address, path, upstream), 0o600))
 	return startHTTPServer(tb, &HTTPServer{
-		member:  member{name: "nginx"},
+		Member:  child.Member{Name: "nginx"},
 		address: address,
 		program: program,
 		health:  "/nginx-runs",

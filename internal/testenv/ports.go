@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+const loopback = "127.0.0.1"
+
 // A restarted server uses the same port again. These ports are below the
 // ephemeral range (Linux: from 32768, others: from 49152), so that no outgoing
 // connection can take one while its server is down.
@@ -30,7 +32,7 @@ var (
 // free a moment ago. They suit servers that are restarted during the test.
 func FreeAddresses(tb testing.TB, n int) []string {
 	tb.Helper()
-	ports, err := freePorts(n)
+	ports, err := FreePorts(n)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -41,10 +43,10 @@ func FreeAddresses(tb testing.TB, n int) []string {
 	return addresses
 }
 
-// freePorts finds n free ports by listening on them briefly. The ports are not
+// FreePorts finds n free ports by listening on them briefly. The ports are not
 // reserved, so another process may take one before the caller does. Probing in
 // random order makes that unlikely among tests that run in parallel.
-func freePorts(n int) (ports []int, err error) {
+func FreePorts(n int) (ports []int, err error) {
 	var listenErr error
 	for range portCount {
 		i := portOrder[portsProbed.Add(1)%portCount]

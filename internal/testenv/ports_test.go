@@ -11,7 +11,7 @@ import (
 
 // TestNobodyConnectsFromPorts that a server had and is to have again.
 func TestNobodyConnectsFromPorts(t *testing.T) {
-	ports, err := freePorts(100)
+	ports, err := FreePorts(100)
 	require.NoError(t, err)
 	require.Len(t, ports, 100)
 	slices.Sort(ports)

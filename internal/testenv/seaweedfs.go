@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 const seaweedVersion = "4.18"
@@ -42,6 +44,6 @@ func SeaweedFS(tb testing.TB, volumeMB int) *HTTPServer {
 		args = append(args, flag+address[strings.LastIndexByte(address, ':')+1:])
 	}
 	return startHTTPServer(tb, &HTTPServer{
-		member: member{name: "seaweedfs"}, address: addresses[0], program: program, health: "/healthz", args: args,
+		Member: child.Member{Name: "seaweedfs"}, address: addresses[0], program: program, health: "/healthz", args: args,
 	})
 }

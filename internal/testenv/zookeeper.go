@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/testenv/child"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -29,8 +30,8 @@ var errPortTaken = errors.New("another program has taken the port")
 // process of its own, which can be killed, frozen and restarted. Nodes are
 // numbered from 0. Its methods must not be called concurrently.
 type ZooKeeperNodes struct {
-	java   []string // the java program and its first options
-	reaper *reaper  // nil after Stop
+	java   []string      // the java program and its first options
+	reaper *child.Reaper // nil after Stop
 	nodes  []*zooKeeperNode
 }
 
@@ -43,7 +44,7 @@ func StartZooKeeper(ctx context.Context, size int, settings ...string) (*ZooKeep
 	if err != nil {
 		return nil, fmt.Errorf("starting ZooKeeper: %w", err)
 	}
-	z, err := startZooKeeper(ctx, java, size, freePorts, settings...)
+	z, err := startZooKeeper(ctx, java, size, FreePorts, settings...)
 	if err != nil {
 		return nil, fmt.Errorf("starting ZooKeeper: %w", err)
 	}
@@ -69,7 +70,7 @@ func startZooKeeper(
 
 // startOnPorts starts a node for every three ports.
 func startOnPorts(ctx context.Context, java []string, ports []int, settings ...string) (*ZooKeeperNodes, error) {
-	reaper, err := startReaper()
+	reaper, err := child.StartReaper()
 	if err != nil {
 		return nil, err
 	}
@@ -94,8 +95,8 @@ func (z *ZooKeeperNodes) start(ctx context.Context, ports []int, settings ...str
 
 		name := fmt.Sprintf("zookeeper-%d", i)
 		n := &zooKeeperNode{
-			member: member{name: name},
-			dir:    filepath.Join(z.reaper.dir, name),
+			Member: child.Member{Name: name},
+			dir:    filepath.Join(z.reaper.Dir, name),
 			port:   clientPort,
 		}
 		z.nodes = append(z.nodes, n)
@@ -108,7 +109,7 @@ func (z *ZooKeeperNodes) start(ctx context.Context, ports []int, settings ...str
 
 	for i, n := range z.nodes {
 		if err := n.configure(i+1, sharedConfig.String()); err != nil {
-			return fmt.Errorf("configuring %s: %w", n.name, err)
+			return fmt.Errorf("configuring %s: %w", n.Name, err)
 		}
 		if err := n.start(z.reaper, z.java); err != nil {
 			return err
@@ -179,7 +180,7 @@ func (z *ZooKeeperNodes) AwaitQuorum(ctx context.Context) error {
 
 	var err error
 	hasEnded := wait.For{Every: zooKeeperPollInterval}.HoldsDuring(ctx, func() bool {
-		return z.quorum(ctx) || slices.ContainsFunc(z.nodes, func(n *zooKeeperNode) bool { err = n.failure(); return err != nil })
+		return z.quorum(ctx) || slices.ContainsFunc(z.nodes, func(n *zooKeeperNode) bool { err = n.Failure(); return err != nil })
 	})
 	if !hasEnded {
 		return fmt.Errorf("waiting for a quorum of ZooKeeper: %w\n%s", context.Cause(ctx), z.output())
@@ -191,7 +192,7 @@ func (z *ZooKeeperNodes) AwaitQuorum(ctx context.Context) error {
 func (z *ZooKeeperNodes) quorum(ctx context.Context) bool {
 	leaders, serving := 0, 0
 	for _, n := range z.nodes {
-		if !n.serves() {
+		if !n.Serves() {
 			continue
 		}
 		mode := n.mode(ctx)
@@ -209,19 +210,19 @@ func (z *ZooKeeperNodes) quorum(ctx context.Context) bool {
 func (z *ZooKeeperNodes) output() string {
 	var all strings.Builder
 	for _, n := range z.nodes {
-		fmt.Fprintf(&all, "%s:\n%s\n", n.name, &n.output)
+		fmt.Fprintf(&all, "%s:\n%s\n", n.Name, &n.Output)
 	}
 	return all.String()
 }
 
 // Kill kills a running or frozen node and waits for its end. Its data remains.
-func (z *ZooKeeperNodes) Kill(i int) error { return z.change(i, "killing", (*member).kill) }
+func (z *ZooKeeperNodes) Kill(i int) error { return z.change(i, "killing", (*child.Member).Kill) }
 
 // Start starts a killed node again, with the same address and data. It does not
 // wait until the node serves; AwaitQuorum does.
 func (z *ZooKeeperNodes) Start(i int) error {
-	return z.change(i, "starting", func(m *member) error {
-		if m.process != nil || z.reaper == nil {
+	return z.change(i, "starting", func(m *child.Member) error {
+		if m.Process != nil || z.reaper == nil {
 			return errors.New("it was not killed")
 		}
 		return z.nodes[i].start(z.reaper, z.java)
@@ -230,18 +231,18 @@ func (z *ZooKeeperNodes) Start(i int) error {
 
 // Freeze suspends a node's process and closes no connection, like a paused
 // machine.
-func (z *ZooKeeperNodes) Freeze(i int) error { return z.change(i, "freezing", (*member).freeze) }
+func (z *ZooKeeperNodes) Freeze(i int) error { return z.change(i, "freezing", (*child.Member).Freeze) }
 
 // Thaw continues a frozen node.
-func (z *ZooKeeperNodes) Thaw(i int) error { return z.change(i, "thawing", (*member).thaw) }
+func (z *ZooKeeperNodes) Thaw(i int) error { return z.change(i, "thawing", (*child.Member).Thaw) }
 
 // change applies an operation to node i. verb describes it in errors.
-func (z *ZooKeeperNodes) change(i int, verb string, change func(*member) error) error {
+func (z *ZooKeeperNodes) change(i int, verb string, change func(*child.Member) error) error {
 	if i < 0 || i >= len(z.nodes) {
 		return fmt.Errorf("%s ZooKeeper node %d: there are nodes 0 to %d", verb, i, len(z.nodes)-1)
 	}
-	if err := change(&z.nodes[i].member); err != nil {
-		return fmt.Errorf("%s %s: %w", verb, z.nodes[i].name, err)
+	if err := change(&z.nodes[i].Member); err != nil {
+		return fmt.Errorf("%s %s: %w", verb, z.nodes[i].Name, err)
 	}
 	return nil
 }
@@ -256,11 +257,11 @@ func (z *ZooKeeperNodes) Stop() error {
 	var stopping sync.WaitGroup
 	failures := make([]error, len(z.nodes)+1)
 	for i, n := range z.nodes {
-		stopping.Go(func() { failures[i] = n.stop(zooKeeperStopTimeout) })
+		stopping.Go(func() { failures[i] = n.Stop(zooKeeperStopTimeout) })
 	}
 	stopping.Wait()
 
-	failures[len(z.nodes)] = z.reaper.reap()
+	failures[len(z.nodes)] = z.reaper.Reap()
 	z.reaper = nil
 	if err := errors.Join(failures...); err != nil {
 		return fmt.Errorf("stopping ZooKeeper: %w", err)
@@ -270,7 +271,7 @@ func (z *ZooKeeperNodes) Stop() error {
 
 // SharedZooKeeper is one single server for all tests of a package. The first
 // use starts it, and Run stops it. Its zero value is ready for use.
-type SharedZooKeeper struct{ shared shared[*ZooKeeperNodes] }
+type SharedZooKeeper struct{ shared child.Shared[*ZooKeeperNodes] }
 
 // Servers returns the shared server's host:port, as zk.Connect takes it. Each
 // test should use paths of its own.
@@ -289,11 +290,11 @@ func (s *SharedZooKeeper) ExpireSession(tb testing.TB, id int64) {
 
 func (s *SharedZooKeeper) get(tb testing.TB) *ZooKeeperNodes {
 	tb.Helper()
-	return s.shared.get(tb, func(ctx context.Context) (*ZooKeeperNodes, error) {
+	return s.shared.Get(tb, func(ctx context.Context) (*ZooKeeperNodes, error) {
 		return StartZooKeeper(ctx, 1)
 	})
 }
 
 // Run runs the tests, a *testing.M, and then stops the server. It returns the
 // exit code for TestMain.
-func (s *SharedZooKeeper) Run(tests interface{ Run() int }) int { return s.shared.run(tests) }
+func (s *SharedZooKeeper) Run(tests interface{ Run() int }) int { return s.shared.Run(tests) }

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 const (
@@ -58,7 +60,7 @@ enforceQuota=true
 
 // zooKeeperNode is one server. Its address and data outlive its process.
 type zooKeeperNode struct {
-	member
+	child.Member
 	port int // for clients
 	dir  string
 }
@@ -97,20 +99,20 @@ func leads(mode string) bool { return mode == "leader" || mode == "standalone" }
 
 // start launches the JVM, and does not wait until the node serves. The options
 // give a fast start, a small heap, and no files that remain after a kill.
-func (n *zooKeeperNode) start(r *reaper, java []string) (err error) {
+func (n *zooKeeperNode) start(r *child.Reaper, java []string) (err error) {
 	args := append(slices.Clone(java[1:]),
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 		"-cp", zooKeeperJar+string(os.PathListSeparator)+zooKeeperLoggerJar,
 		zooKeeperMain, filepath.Join(n.dir, "zoo.cfg"))
-	n.process, err = r.start(n.name, &n.output, java[0], args...)
+	n.Process, err = r.Start(n.Name, &n.Output, java[0], args...)
 	return err
 }
 
 // mode asks the node for its role, with ZooKeeper's "srvr" command. It returns
 // standalone, leader or follower, or "" if the node does not serve.
 func (n *zooKeeperNode) mode(ctx context.Context) string {
-	if !n.serves() {
+	if !n.Serves() {
 		return ""
 	}
 

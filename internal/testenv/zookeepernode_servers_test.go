@@ -5,7 +5,6 @@ package testenv
 import (
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
@@ -16,35 +15,18 @@ import (
 func TestStoppedZooKeeperLeavesNothing(t *testing.T) {
 	z, err := StartZooKeeper(t.Context(), 3)
 	require.NoError(t, err)
-	dir := z.reaper.dir
-	running := pids(t, dir)
+	dir := z.reaper.Dir
+	running := z.reaper.PIDs(t)
 	require.Len(t, running, 3)
 	require.NoError(t, z.Freeze(0))
 	require.NoError(t, z.Kill(1))
-	require.Len(t, pids(t, dir), 2)
+	require.Len(t, z.reaper.PIDs(t), 2)
 
 	require.NoError(t, z.Stop())
 	requireGone(t, running)
 	require.NoDirExists(t, dir)
 	require.NoError(t, z.Stop())
 	require.Error(t, z.Start(1))
-}
-
-func TestReaperKillsTheZooKeeperThatTheOwnerLeft(t *testing.T) {
-	z, err := StartZooKeeper(t.Context(), 1)
-	require.NoError(t, err)
-	require.NoError(t, z.Freeze(0), "it is killed all the same")
-	node := z.nodes[0].process
-	running := pids(t, z.reaper.dir)
-	require.Equal(t, []int{node.cmd.Process.Pid}, running)
-
-	require.NoError(t, z.reaper.reap(), "closing its input is what the system does when the owner ends")
-	<-node.exited
-	var exit *exec.ExitError
-	require.ErrorAs(t, node.err, &exit)
-	require.Equal(t, syscall.SIGKILL, exit.Sys().(syscall.WaitStatus).Signal())
-	requireGone(t, running)
-	require.NoDirExists(t, z.reaper.dir)
 }
 
 func requireGone(t *testing.T, pids []int) {
@@ -69,7 +51,7 @@ func TestZooKeeperTakesOtherPortsWhereOneIsTaken(t *testing.T) {
 	require.NoError(t, err)
 	z, err := startZooKeeper(t.Context(), java, 1, func(n int) ([]int, error) {
 		asked++
-		ports, err := freePorts(n)
+		ports, err := FreePorts(n)
 		if asked == 1 && err == nil {
 			ports[0] = takenPort(t)
 		}
@@ -88,7 +70,7 @@ func TestZooKeeperSaysThatAPortIsTaken(t *testing.T) {
 		"of election": {size: 3, port: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ports, err := freePorts(3 * test.size)
+			ports, err := FreePorts(3 * test.size)
 			require.NoError(t, err)
 			ports[test.port] = takenPort(t)
 			_, err = startOnPorts(t.Context(), java, ports)

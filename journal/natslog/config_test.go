@@ -11,12 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 // external returns a JetStream server with other users, and options for it.
 func external(t *testing.T) (jetstream.JetStream, Options) {
 	t.Helper()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	nc, err := nats.Connect(url)
 	require.NoError(t, err)
 	t.Cleanup(nc.Close)

@@ -8,13 +8,13 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
 // openWithReader returns a log with three records, and a reader without an archive.
 func openWithReader(t *testing.T) (writer, reader *Log) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	writer = open(t, Options{URL: url, MaxBytes: 16 << 20, Retention: true})
 	_, err := writer.Append(t.Context(), confirms("old", 3)...)
 	require.NoError(t, err)

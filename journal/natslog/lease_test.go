@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -65,11 +66,11 @@ func TestReleasedLeaseIsFree(t *testing.T) {
 func TestLeaseExpiresWhenCutOff(t *testing.T) {
 	for name, urls := range map[string]func(t *testing.T) (first string, all string, replicas int){
 		"one node": func(t *testing.T) (string, string, int) {
-			server, url := testenv.NATS(t)
+			server, url := natsenv.Server(t)
 			return server.Addr().String(), url, 1
 		},
 		"three nodes": func(t *testing.T) (string, string, int) {
-			nodes := testenv.NATSCluster(t, 3)
+			nodes := natsenv.Cluster(t, 3)
 			return nodes.Node("n1").Addr().String(), nodes.URL(), 3
 		},
 	} {
@@ -101,7 +102,7 @@ func TestLeaseExpiresWhenCutOff(t *testing.T) {
 
 // A renewal whose answer is lost does not end the lease.
 func TestLeaseSurvivesLostAnswer(t *testing.T) {
-	server, url := testenv.NATS(t)
+	server, url := natsenv.Server(t)
 	proxy := newLossyProxy(t, server.Addr().String(), "$KV.", "KV_"+LeaseBucket)
 	l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
 	ctx := bounded(t, time.Minute)
@@ -167,7 +168,7 @@ func TestLeaseMisuse(t *testing.T) {
 // replaced long before the lease would expire.
 func TestLeaseOfSlowAndOfDeadHolder(t *testing.T) {
 	const ttl = 10 * time.Minute
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	holder, standby := open(t, Options{URL: url, MaxBytes: 64 << 20}), open(t, Options{URL: url, MaxBytes: 64 << 20})
 	renewing, stopRenewing := context.WithCancel(t.Context())
 	defer stopRenewing()
@@ -186,7 +187,7 @@ func TestLeaseOfSlowAndOfDeadHolder(t *testing.T) {
 }
 
 func TestLeaseIsInDoubtLongBeforeItEnds(t *testing.T) {
-	server, _ := testenv.NATS(t)
+	server, _ := natsenv.Server(t)
 	proxy := testenv.NewTCPProxy(t, server.Addr().String())
 	l, err := Open(t.Context(), Options{URL: "nats://" + proxy.Addr(), MaxBytes: 16 << 20})
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -16,7 +16,7 @@ import (
 // sends and asks for by default.
 func openLimited(t *testing.T) *Log {
 	t.Helper()
-	srv, url := testenv.NATS(t, func(o *server.Options) {
+	srv, url := natsenv.Server(t, func(o *server.Options) {
 		o.JetStreamLimits = server.JSLimitOpts{MaxRequestBatch: 100, MaxAckPending: 100, MaxBatchSize: 100}
 	})
 	require.NoError(t, srv.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": {

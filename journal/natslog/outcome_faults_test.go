@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -19,7 +19,7 @@ import (
 // The leader of three servers is shut down several times while many callers
 // append. No acknowledged event may be missing, none stored twice.
 func TestLeaderShutdownDuringAppends(t *testing.T) {
-	nodes := testenv.NATSCluster(t, 3)
+	nodes := natsenv.Cluster(t, 3)
 	l := open(t, Options{URL: nodes.URL(), MaxBytes: 64 << 20, Replicas: 3})
 	ctx := bounded(t, 2*time.Minute)
 

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -40,7 +41,7 @@ func TestUnknownOutcome(t *testing.T) {
 }
 
 func testUnknownOutcome(t *testing.T, fault string, callers []int, forgets bool) {
-	server, _ := testenv.NATS(t)
+	server, _ := natsenv.Server(t)
 	proxy := newLossyProxy(t, server.Addr().String(), "leadership.", Name)
 	l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
 	ctx := bounded(t, time.Minute)
@@ -217,7 +218,7 @@ func TestWrongAcknowledgement(t *testing.T) {
 
 // Without a connection, appends wait until it is back or their context ends.
 func TestAppendWithoutConnection(t *testing.T) {
-	server, _ := testenv.NATS(t)
+	server, _ := natsenv.Server(t)
 	proxy := testenv.NewTCPProxy(t, server.Addr().String())
 	l := open(t, Options{URL: "nats://" + proxy.Addr(), MaxBytes: 64 << 20})
 	_, err := l.Append(bounded(t, 10*time.Second), confirm("a"))
@@ -295,7 +296,7 @@ func TestRecentExpires(t *testing.T) {
 // A server that has lost the others answers with its own replica, which may be
 // old. The log must reject that.
 func TestAnswerWithoutLeader(t *testing.T) {
-	nodes := testenv.NATSCluster(t, 3)
+	nodes := natsenv.Cluster(t, 3)
 	l := open(t, Options{URL: nodes.URL(), MaxBytes: 64 << 20, Replicas: 3})
 	_, err := l.Append(bounded(t, time.Minute), confirm("a"))
 	require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -39,7 +39,7 @@ func flipBit(t *testing.T, replica, text string) {
 // moveLeader makes a node the stream's leader once its replica is complete.
 // Only the node itself can tell that: the leader counts the messages that its
 // followers have received, not those that they have stored.
-func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *testenv.NATSNodes, node string) {
+func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *natsenv.Nodes, node string) {
 	t.Helper()
 	options := server.HealthzOptions{Account: "$G", Stream: Name}
 	wait.For{AtMost: 2 * time.Minute, Every: 50 * time.Millisecond}.Until(t, node+" leads", func() bool {
@@ -62,7 +62,7 @@ func moveLeader(ctx context.Context, t *testing.T, l *Log, nodes *testenv.NATSNo
 // TestRepairFromReplica follows the instructions in the error for a hole:
 // remove the damaged replica, so that its server copies the stream again.
 func TestRepairFromReplica(t *testing.T) {
-	nodes := testenv.NATSCluster(t, 3)
+	nodes := natsenv.Cluster(t, 3)
 	l := open(t, Options{URL: nodes.URL(), MaxBytes: 64 << 20, Replicas: 3})
 	ctx := bounded(t, 2*time.Minute)
 	_, err := l.Append(ctx, confirms("x", 300)...)

@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 // asVersion returns the URL of a proxy for one connection, in whose greeting a server is in a cluster of that version.
@@ -38,7 +38,7 @@ func asVersion(t *testing.T, url, version string) string {
 }
 
 func TestOldServers(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	refuses := func(version string, retention bool) {
 		_, err := Open(bounded(t, time.Minute), Options{URL: asVersion(t, url, version), MaxBytes: 1 << 20, Retention: retention})
 		require.ErrorContains(t, err, "has version "+version)

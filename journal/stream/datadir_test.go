@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -44,7 +44,7 @@ func TestLostJournalIsNotReplacedByAnEmptyOne(t *testing.T) {
 
 func TestDirectoryOfAnExternalJournal(t *testing.T) {
 	external := func(dir string) stream.Options {
-		_, url := testenv.NATS(t)
+		_, url := natsenv.Server(t)
 		return stream.Options{URL: url, MaxBytes: 1 << 20, DataDir: dir}
 	}
 	first := external(t.TempDir())

@@ -19,6 +19,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // backends are the servers with the targets. The zero value has none.
@@ -47,14 +48,14 @@ func (j *journald) startTargets() {
 		return proxy.Addr()
 	}
 	zooKeeper := testenv.ZooKeeper(j.t).Servers()
-	kubernetes := testenv.NewKubernetes(j.t).Config
+	kubernetes := kubeenv.NewKubernetes(j.t).Config
 	exposed := rest.CopyConfig(kubernetes)
 	exposed.Host, exposed.ServerName = "https://"+expose(strings.TrimPrefix(kubernetes.Host, "https://")), "localhost"
 
 	j.backends.fences = map[string]uint64{}
-	j.backends.namespace = testenv.Namespace(j.t, kubernetes)
+	j.backends.namespace = kubeenv.Namespace(j.t, kubernetes)
 	j.backends.config = fmt.Sprintf("kubernetes: {kubeconfig: %s}\nzookeeper: {servers: [%q]}\n",
-		testenv.Kubeconfig(j.t, exposed), expose(zooKeeper[0]))
+		kubeenv.Kubeconfig(j.t, exposed), expose(zooKeeper[0]))
 	j.watchConfigMaps(kubernetes)
 	j.watchZnodes(zooKeeper)
 }

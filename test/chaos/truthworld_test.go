@@ -24,6 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -168,8 +169,8 @@ func signalTo(p *process, signal syscall.Signal) {
 }
 
 func (w *world) startKubernetes() (namespace string) {
-	k := testenv.NewKubernetes(w.t)
-	w.kubeconfig = testenv.Kubeconfig(w.t, k.Config)
+	k := kubeenv.NewKubernetes(w.t)
+	w.kubeconfig = kubeenv.Kubeconfig(w.t, k.Config)
 	apiServer, etcd := w.processID("kube-apiserver"), w.processID("etcd")
 	w.kubeEtcd = &server{
 		w: w, name: "the etcd of Kubernetes", signals: []syscall.Signal{syscall.SIGSTOP},
@@ -184,7 +185,7 @@ func (w *world) startKubernetes() (namespace string) {
 			apiServer = w.processID("kube-apiserver")
 		},
 	}
-	return testenv.Namespace(w.t, k.Config)
+	return kubeenv.Namespace(w.t, k.Config)
 }
 
 // processID finds a program among the processes of the scenario, which sees no others.

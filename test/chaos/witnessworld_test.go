@@ -26,6 +26,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // witnessWorld has three members with identities, which observe an API server.
@@ -40,7 +41,7 @@ func newWitnessWorld(t *testing.T, duels []*duel) *witnessWorld {
 	}}
 	t.Chdir(w.dir)
 	t.Cleanup(w.endWorkload)
-	w.kube = testenv.NewKubernetes(t).Config
+	w.kube = kubeenv.NewKubernetes(t).Config
 	var names []string
 	for _, d := range duels {
 		if d.name = cmp.Or(d.name, d.kind); d.isInPod {
@@ -57,7 +58,7 @@ defaults: {policy: {flapping: 1000}}
 groups: [{name: managed, policy: {election: managed, lease: {duration: %s}}}]
 kubernetes: {kubeconfig: %s}
 observe: {kubernetes: {namespaces: [default]}}
-`, witnessLease, testenv.Kubeconfig(t, w.kube)))
+`, witnessLease, kubeenv.Kubeconfig(t, w.kube)))
 	return w
 }
 
@@ -100,7 +101,7 @@ func (d *duel) start(name string) *rival {
 		r.link = testenv.NewTCPProxy(d.t, strings.TrimPrefix(server, "http://"))
 		server = "http://" + r.link.Addr()
 	}
-	command := d.command(name, server, testenv.Kubeconfig(d.t, kube))
+	command := d.command(name, server, kubeenv.Kubeconfig(d.t, kube))
 	r.cmd = exec.Command(command[0], command[1:]...)
 	r.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "POD_NAME=" + name, "JOURNALD_SERVER=" + server, "JOURNALD_TOKEN_FILE=" + d.w.tokenFile(name)}
 	if d.isInPod {

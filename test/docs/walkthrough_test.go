@@ -11,13 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 func TestWalkthrough(t *testing.T) {
 	s, bin := newShell(t), t.TempDir()
 	s.Env = append(s.Env,
 		"PATH="+bin+":"+s.Run(`printf %s "$PATH"`)+":/usr/share/zookeeper/bin",
-		"KUBECONFIG="+testenv.Kubeconfig(t, testenv.NewKubernetes(t).Config))
+		"KUBECONFIG="+kubeenv.Kubeconfig(t, kubeenv.NewKubernetes(t).Config))
 	_, err := s.Try("type kubectl zkCli.sh")
 	require.NoError(t, err, "install them with .ci/install")
 	s.Replace = []string{s.Expand("127.0.0.1:2181"), testenv.ZooKeeper(t).Addr(0)}

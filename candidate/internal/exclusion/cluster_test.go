@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -25,7 +25,7 @@ type cluster struct {
 	*testing.T
 	random    *rand.Rand
 	history   *history
-	nodes     *testenv.NATSProcesses
+	nodes     *natsenv.Processes
 	args      [][]string
 	instances []*journald.Process
 	client    *journald.Client
@@ -40,7 +40,7 @@ func TestKillsAndFreezesOnACluster(t *testing.T) {
 		T:       t,
 		random:  random(t),
 		history: newHistory(),
-		nodes:   testenv.NewNATSProcesses(t, 3),
+		nodes:   natsenv.NewProcesses(t, 3),
 		client:  journald.NewClient(),
 		members: map[string]*process{},
 	}

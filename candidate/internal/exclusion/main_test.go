@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 var bin journald.Program
@@ -20,8 +21,8 @@ var bin journald.Program
 // A test binary also runs as a candidate, if the environment has
 // candidateVariable, and as a NATS server.
 func TestMain(m *testing.M) {
-	if testenv.IsNATSNode() {
-		os.Exit(testenv.BeNATSNode())
+	if natsenv.IsNode() {
+		os.Exit(natsenv.BeNode())
 	}
 	if text := os.Getenv(candidateVariable); text != "" {
 		os.Exit(candidateMain(text))

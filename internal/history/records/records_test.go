@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/history/records"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -28,12 +28,12 @@ func open(t *testing.T, url string) *stream.Log {
 // the stream with permission to delete, and then removes this permission.
 func journalWithGap(t *testing.T) *stream.Log {
 	t.Helper()
-	_, whole := testenv.NATS(t)
+	_, whole := natsenv.Server(t)
 	like, err := open(t, whole).JetStream().Stream(t.Context(), stream.Name)
 	require.NoError(t, err)
 	config := like.CachedInfo().Config
 	config.DenyDelete, config.DenyPurge = false, false
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	conn, err := nats.Connect(url)
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)

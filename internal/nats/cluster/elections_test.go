@@ -11,7 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -47,7 +47,7 @@ func TestSlowVoteIsNotStartedOver(t *testing.T) {
 }
 
 func TestLongestLogGoesFirst(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	members := map[string]*peers{}
 	for _, name := range []string{"a", "b", "c"} {
 		conn, err := nats.Connect(url)
@@ -82,7 +82,7 @@ func TestLongestLogGoesFirst(t *testing.T) {
 }
 
 func TestGroupIsIdleIfAllWhoAreHeardAnswer(t *testing.T) {
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	conn, err := nats.Connect(url)
 	require.NoError(t, err)
 	defer conn.Close()

@@ -9,13 +9,14 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // watched returns a context that ends when conn breaks. proxy can cut conn off.
 func watched(t *testing.T) (ctx context.Context, conn *nats.Conn, proxy *testenv.TCPProxy, stop func()) {
 	t.Helper()
-	server, _ := testenv.NATS(t)
+	server, _ := natsenv.Server(t)
 	proxy = testenv.NewTCPProxy(t, server.Addr().String())
 	conn, err := nats.Connect("nats://"+proxy.Addr(), nats.MaxReconnects(-1))
 	require.NoError(t, err)

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
@@ -203,7 +203,7 @@ func TestStallOfTheAPIServerIsTheCause(t *testing.T) {
 
 func TestRestartOfTheAPIServerIsTheCause(t *testing.T) {
 	t.Parallel()
-	server := testenv.NewKubernetes(t)
+	server := kubeenv.NewKubernetes(t)
 	c, j := newCluster(t, server.Config), observertest.New(t)
 	c.lease("web", "a", time.Hour)
 	j.Run(c.source())

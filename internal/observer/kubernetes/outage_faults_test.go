@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 )
 
@@ -16,7 +16,7 @@ import (
 // the time in between is not known.
 func TestAPIServerRestart(t *testing.T) {
 	t.Parallel()
-	own := testenv.NewKubernetes(t)
+	own := kubeenv.NewKubernetes(t)
 	c, j := newCluster(t, own.Config), observertest.New(t)
 	c.lease("changes", "a", time.Hour)
 	c.lease("stays", "a", time.Hour)

@@ -20,8 +20,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
@@ -29,7 +29,7 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-var kube testenv.SharedKubernetes
+var kube kubeenv.SharedKubernetes
 
 func TestMain(m *testing.M) {
 	count := os.Getenv(renewalsVariable)
@@ -52,7 +52,7 @@ type cluster struct {
 
 func newCluster(t *testing.T, config *rest.Config) *cluster {
 	t.Helper()
-	return &cluster{T: t, config: config, namespace: testenv.Namespace(t, config), clients: clientset.New(t, config)}
+	return &cluster{T: t, config: config, namespace: kubeenv.Namespace(t, config), clients: clientset.New(t, config)}
 }
 
 // source returns a source for the elections in this namespace. It fails the
@@ -297,12 +297,12 @@ func TestAuditLogContinues(t *testing.T) {
 func TestClientGoElectors(t *testing.T) {
 	t.Parallel()
 	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
-	stopFirst := testenv.StartElector(t, c.config, c.namespace, "operator", "first")
+	stopFirst := kubeenv.StartElector(t, c.config, c.namespace, "operator", "first")
 	wait.Until(t, "the Lease is renewed", func() bool {
 		l, err := c.clients.CoordinationV1().Leases(c.namespace).Get(t.Context(), "operator", metav1.GetOptions{})
 		return err == nil && l.Spec.RenewTime.After(l.Spec.AcquireTime.Time) // it knows that it leads
 	})
-	testenv.StartElector(t, c.config, c.namespace, "operator", "second")
+	kubeenv.StartElector(t, c.config, c.namespace, "operator", "second")
 	j.Run(c.source())
 	j.AwaitLeader(c.namespace, "leases/operator", "first")
 	stopFirst()

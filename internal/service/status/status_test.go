@@ -17,7 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/service/status"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -97,7 +97,7 @@ func concerns(r status.Report) map[string]string {
 
 func TestInstancesFindEachOther(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	createStreams(t, connect(t, url), 1)
 	a, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "a"}, status.Progress{Applied: 7, Epoch: 3})
 	ofB := connect(t, url)
@@ -128,7 +128,7 @@ func TestInstancesFindEachOther(t *testing.T) {
 
 func TestMembersOfAnEarlierVersionRaiseNoAlarm(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	_, err := createStreams(t, js, 1).PutString(t.Context(), "projector", "old TOKEN")
 	require.NoError(t, err)
@@ -145,7 +145,7 @@ func TestMembersOfAnEarlierVersionRaiseNoAlarm(t *testing.T) {
 
 func TestTooFewCopies(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	createStreams(t, js, 1)
 	three := func() map[string]bool { return map[string]bool{"n1": true, "n2": true, "n3": true} }
@@ -162,7 +162,7 @@ func TestTooFewCopies(t *testing.T) {
 
 func TestRemovedMemberThatRuns(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	createStreams(t, js, 1)
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Members: func() map[string]bool { return map[string]bool{"a": true} }},
@@ -175,7 +175,7 @@ func TestRemovedMemberThatRuns(t *testing.T) {
 
 func TestLossOfServers(t *testing.T) {
 	t.Parallel()
-	cluster := testenv.NATSCluster(t, 3)
+	cluster := natsenv.Cluster(t, 3)
 	js := connect(t, cluster.Node("n1").ClientURL())
 	createStreams(t, js, 3)
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Replicas: 3}, status.Progress{})
@@ -209,7 +209,7 @@ func TestLossOfServers(t *testing.T) {
 func TestDeniedSubjectsAreNoFault(t *testing.T) {
 	t.Parallel()
 	denied := []string{"journald.members", "$KV.alive.probe", "$JS.API.STREAM.INFO.KV_observers"}
-	_, url := testenv.NATS(t, func(o *server.Options) {
+	_, url := natsenv.Server(t, func(o *server.Options) {
 		o.Users = []*server.User{{Username: "u", Password: "p", Permissions: &server.Permissions{
 			Publish: &server.SubjectPermission{Deny: denied},
 		}}}
@@ -233,7 +233,7 @@ func TestDeniedSubjectsAreNoFault(t *testing.T) {
 
 func TestProbeIsNoCandidate(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	createStreams(t, js, 1)
 	s, _ := run(t, status.Options{JetStream: js, Instance: "a"}, status.Progress{})
@@ -250,7 +250,7 @@ func TestProbeIsNoCandidate(t *testing.T) {
 
 func TestObserverWorksIfItsPositionAdvances(t *testing.T) {
 	t.Parallel()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	js := connect(t, url)
 	for name, at := range map[string]time.Time{"etcd": time.Now(), "consul": time.Now().Add(-time.Hour)} {
 		recorder := observer.NewRecorder(name, nil, observer.NewPositions(js, 1))

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package clientset has typed Kubernetes clients for tests. It is apart from
 // testenv, because the types of the API make each test slow to link.
 package clientset

@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -80,7 +81,7 @@ func awaitRest(b *testing.B, p *journald.Process) {
 // that was sent just then. The baseline has one component, and consists of the instance's lease.
 func BenchmarkTakeover(b *testing.B) {
 	takeOver := func(components int) (shown, backlog time.Duration) {
-		_, url := testenv.NATS(b, func(o *server.Options) { o.JetStreamMaxStore = 16 << 30 })
+		_, url := natsenv.Server(b, func(o *server.Options) { o.JetStreamMaxStore = 16 << 30 })
 		run := func(name string) *journald.Process {
 			return bin.Start(b, append(serveArgs(b, "nats: {maxBytes: 4GiB}"), "--nats-url", url, "--instance", name)...)
 		}

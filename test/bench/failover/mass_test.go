@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // faults are the ways in which the process that leads all components ends its work.
@@ -40,7 +41,7 @@ func BenchmarkMass(b *testing.B) {
 // BenchmarkMassInACluster compares three instances, whose group has a ConfigMap and ZooKeeper as its
 // targets, with one instance without targets.
 func BenchmarkMassInACluster(b *testing.B) {
-	kube := testenv.NewKubernetes(b)
+	kube := kubeenv.NewKubernetes(b)
 	zooKeeper := testenv.ZooKeeper(b)
 	for _, components := range []int{1000, 10_000} {
 		b.Run(strconv.Itoa(components), func(b *testing.B) {
@@ -55,8 +56,8 @@ func BenchmarkMassInACluster(b *testing.B) {
     targets:
       - {name: map, kind: k8s/configmap, layout: json, namespace: %s, object: leaders, components: [%s]}
       - {name: zk, kind: zk, layout: json, path: "/leaders-%d/{component}"}
-`, managed, testenv.Namespace(b, kube.Config), shown, components)
-			members := startCluster(b, configuration, "--kubeconfig", testenv.Kubeconfig(b, kube.Config), "--zookeeper", zooKeeper.Addr(0))
+`, managed, kubeenv.Namespace(b, kube.Config), shown, components)
+			members := startCluster(b, configuration, "--kubeconfig", kubeenv.Kubeconfig(b, kube.Config), "--zookeeper", zooKeeper.Addr(0))
 			single := bin.Start(b, serveArgs(b, "defaults: {policy: {"+managed+"}}")...)
 			compareFleets(b, newJournaldFleet(b, components, members[0]), newJournaldFleet(b, components, single))
 		})

@@ -22,7 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -91,7 +91,7 @@ func newHarness(b *testing.B, t timing) *harness {
 
 // measure times each kind of handover, with client-go as the baseline.
 func (h *harness) measure() {
-	namespace, baselineNamespace := testenv.Namespace(h, h.config), testenv.Namespace(h, h.config)
+	namespace, baselineNamespace := kubeenv.Namespace(h, h.config), kubeenv.Namespace(h, h.config)
 	h.server = h.serve(namespace)
 	ours := h.startElection(namespace, func(n int, name string) contender {
 		return h.startCandidate(groupName(n), name)
@@ -140,7 +140,7 @@ func (h *harness) startElection(namespace string, join func(int, string) contend
 // serve starts a journald with one group per lease, and returns its URL.
 func (h *harness) serve(namespace string) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "kubernetes: {kubeconfig: %q}\ngroups:\n", testenv.Kubeconfig(h, h.config))
+	fmt.Fprintf(&text, "kubernetes: {kubeconfig: %q}\ngroups:\n", kubeenv.Kubeconfig(h, h.config))
 	for n := range numLeases {
 		fmt.Fprintf(&text,
 			"  - name: %[1]s\n    policy: {election: managed, lease: {duration: %[2]s, renewEvery: %[3]s, releaseWithin: %[2]s}, "+

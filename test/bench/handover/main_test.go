@@ -9,13 +9,13 @@ import (
 	"os"
 	"testing"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 var (
 	bin  journald.Program
-	kube testenv.SharedKubernetes
+	kube kubeenv.SharedKubernetes
 )
 
 // program nests bin.Run inside kube.Run.

@@ -26,7 +26,7 @@ import (
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/node"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -40,7 +40,7 @@ const (
 	stepTimeout = 30 * time.Second
 )
 
-var kube testenv.SharedKubernetes
+var kube kubeenv.SharedKubernetes
 
 func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 
@@ -196,7 +196,7 @@ func (x *journaldPipeline) publishAndWait(b *testing.B, n int) {
 // BenchmarkPublishLag has a ConfigMap as its target. The limit for x-of-bare is 1.3.
 func BenchmarkPublishLag(b *testing.B) {
 	config := kube.Config(b)
-	namespace := testenv.Namespace(b, config)
+	namespace := kubeenv.Namespace(b, config)
 	bare, ours := newWatchedMap(b, config, namespace, "bare"), newWatchedMap(b, config, namespace, "ours")
 	cm, err := bare.maps.Create(b.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: bare.name}}, metav1.CreateOptions{})
 	require.NoError(b, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 func TestMemberRepairsItsCopy(t *testing.T) {
@@ -78,7 +78,7 @@ func TestLossOfTheRebuildingInstance(t *testing.T) {
 		t.Run(c[0]+"/"+c[1], func(t *testing.T) {
 			s := newSite(t, 3)
 			if c[0] == "external" {
-				_, s.external = testenv.NATS(t)
+				_, s.external = natsenv.Server(t)
 			}
 			s.more = withRetention
 			s.write("kill-"+c[1], "")

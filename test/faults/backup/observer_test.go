@@ -13,14 +13,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	typed "k8s.io/client-go/kubernetes/typed/coordination/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // In the lost time one Lease keeps its holder, and another changes it twice.
 func TestRestoreBesideTheObserver(t *testing.T) {
 	s := newSite(t, 1)
-	kube := testenv.NewKubernetes(t)
-	namespace := testenv.Namespace(t, kube.Config)
+	kube := kubeenv.NewKubernetes(t)
+	namespace := kubeenv.Namespace(t, kube.Config)
 	leases, versions := typed.NewForConfigOrDie(kube.Config).Leases(namespace), map[string]string{}
 	acquire := func(name, holder string, transitions int32) {
 		now := metav1.NowMicro()
@@ -40,7 +40,7 @@ func TestRestoreBesideTheObserver(t *testing.T) {
 		})
 	}
 
-	s.more = fmt.Sprintf("kubernetes: {kubeconfig: %q}\nobserve: {kubernetes: {namespaces: [%s]}}\n", testenv.Kubeconfig(t, kube.Config), namespace)
+	s.more = fmt.Sprintf("kubernetes: {kubeconfig: %q}\nobserve: {kubernetes: {namespaces: [%s]}}\n", kubeenv.Kubeconfig(t, kube.Config), namespace)
 	s.start()
 	acquire("steady", "pod-a", 0)
 	acquire("moving", "pod-b", 0)

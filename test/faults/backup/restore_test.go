@@ -28,6 +28,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -316,7 +317,7 @@ func TestDataAndClientsOfReleases(t *testing.T) {
 
 func TestClientsOfExternalServers(t *testing.T) {
 	s := newSite(t, 1)
-	_, s.external = testenv.NATS(t)
+	_, s.external = natsenv.Server(t)
 	s.more = managed + withRetention
 	s.start()
 	s.cut()
@@ -339,7 +340,7 @@ func TestClientsThatMissTheSwitch(t *testing.T) { withEachProgram(t, testClients
 
 func testClientsThatMissTheSwitch(t *testing.T, r journald.Release) {
 	s := newSite(t, 1)
-	own, direct := testenv.NATS(t)
+	own, direct := natsenv.Server(t)
 	s.external, s.more = direct, managed
 	s.start()
 	proxy := testenv.NewTCPProxy(t, own.Addr().String())
@@ -368,7 +369,7 @@ func testClientsThatMissTheSwitch(t *testing.T, r journald.Release) {
 // The test joins and reads as released clients do.
 func TestAbsentCandidateDelaysRetention(t *testing.T) {
 	s := newSite(t, 3)
-	_, s.external = testenv.NATS(t)
+	_, s.external = natsenv.Server(t)
 	s.more = managed
 	s.start()
 	conn, err := nats.Connect(s.external)
@@ -409,7 +410,7 @@ func TestClientsThatFoldEndAtARestore(t *testing.T) {
 
 func testClientsThatFoldEndAtARestore(t *testing.T, r journald.Release) {
 	s := newSite(t, 1)
-	lost, url := testenv.NATS(t)
+	lost, url := natsenv.Server(t)
 	s.external, s.more = url, managed
 	s.start()
 	agent := s.agent(r.Path, "web-1")
@@ -418,7 +419,7 @@ func testClientsThatFoldEndAtARestore(t *testing.T, r journald.Release) {
 	port := lost.Addr().(*net.TCPAddr).Port
 	s.lose()
 	lost.Shutdown()
-	testenv.NATS(t, func(o *server.Options) { o.Port = port })
+	natsenv.Server(t, func(o *server.Options) { o.Port = port })
 	s.more += withRetention
 	s.run("restore", "--config", s.config(s.members[0]))
 	s.start()

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -126,7 +127,7 @@ func TestGrowthOfACutJournal(t *testing.T) {
 
 func TestRetentionWaitsForAllReaders(t *testing.T) {
 	s := newSite(t, 2)
-	_, s.external = testenv.NATS(t)
+	_, s.external = natsenv.Server(t)
 	s.start()
 	s.publish(1)
 	folding, err := natslog.Open(t.Context(), natslog.Options{URL: s.external, Existing: true})

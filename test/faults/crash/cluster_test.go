@@ -20,7 +20,7 @@ import (
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -42,7 +42,7 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{t: t, config: kube.Config(t)}
-	c.namespace = testenv.Namespace(t, c.config)
+	c.namespace = kubeenv.Namespace(t, c.config)
 	client, err := typed.NewForConfig(c.config)
 	require.NoError(t, err)
 	w, err := client.ConfigMaps(c.namespace).Watch(t.Context(),
@@ -64,7 +64,7 @@ func (c *cluster) configFlag(config *rest.Config, more string) string {
 	c.t.Helper()
 	text := fmt.Sprintf("kubernetes: {kubeconfig: %q}\ngroups:\n  - name: %s\n    targets:\n"+
 		"      - {name: cm, kind: k8s/configmap, layout: json, namespace: %s, object: %s}\n%s",
-		testenv.Kubeconfig(c.t, config), shown, c.namespace, object, more)
+		kubeenv.Kubeconfig(c.t, config), shown, c.namespace, object, more)
 	file := filepath.Join(c.t.TempDir(), "journald.yaml")
 	require.NoError(c.t, os.WriteFile(file, []byte(text), 0o600))
 	return "--config=" + file

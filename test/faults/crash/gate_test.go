@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // gate is a proxy to the API server that can hold a write back and deliver it
@@ -78,7 +78,7 @@ func (g *gate) open() {
 
 func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
-	hold, opened := g.blocking && testenv.Writes(r), g.opened
+	hold, opened := g.blocking && kubeenv.Writes(r), g.opened
 	g.mu.Unlock()
 	if !hold {
 		g.proxy.ServeHTTP(w, r)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/leaderjson"
 )
@@ -33,7 +34,7 @@ const lateComponents, lateTerms = 20, 190
 // TestLateEvents checks invariant NoReturn on real servers. Plain nats.go sends over 10,000
 // delayed and repeated events, while NATS restarts and the active instance is killed.
 func TestLateEvents(t *testing.T) {
-	server, zookeeper, namespace := newNATS(t), testenv.ZooKeeper(t), testenv.Namespace(t, kube.Config(t))
+	server, zookeeper, namespace := newNATS(t), testenv.ZooKeeper(t), kubeenv.Namespace(t, kube.Config(t))
 	config := writeConfig(t, natsSize+`
 kubernetes: {kubeconfig: %q}
 zookeeper: {servers: [%q]}
@@ -42,7 +43,7 @@ groups:
     targets:
       - {name: cm, kind: k8s/configmap, layout: json, namespace: %s, object: leaders}
       - {name: zk, kind: zk, layout: json, path: "/late/{component}"}
-`, testenv.Kubeconfig(t, kube.Config(t)), zookeeper.Addr(0), namespace)
+`, kubeenv.Kubeconfig(t, kube.Config(t)), zookeeper.Addr(0), namespace)
 	p := &pair{t: t, client: newClient(), url: server.server.ClientURL(), pool: newInstancePool(), arguments: map[*journald.Process][]string{}}
 	p.active = p.launch("--instance=a", config)
 	p.awaitActing(p.active)

@@ -14,8 +14,8 @@ import (
 	"github.com/nats-io/nkeys"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 // natsOperator issues the accounts of NATS servers that use credentials files.
@@ -51,7 +51,7 @@ func TestStrongReadsOnExternalServers(t *testing.T) {
 	operator := &natsOperator{t: t, key: must(nkeys.CreateOperator())}
 	system, systemUser := operator.addAccount(jwt.JetStreamLimits{})
 	_, user := operator.addAccount(jwt.JetStreamLimits{MemoryStorage: -1, DiskStorage: -1, Streams: -1, Consumer: -1})
-	nodes := testenv.NATSCluster(t, 3, func(o *server.Options) {
+	nodes := natsenv.Cluster(t, 3, func(o *server.Options) {
 		o.TrustedOperators = []*jwt.OperatorClaims{jwt.NewOperatorClaims(must(operator.key.PublicKey()))}
 		o.AccountResolver, o.SystemAccount = &operator.accounts, system
 	})

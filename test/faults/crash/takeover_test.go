@@ -15,8 +15,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
@@ -44,7 +45,7 @@ type pair struct {
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	_, url := testenv.NATS(t)
+	_, url := natsenv.Server(t)
 	return &pair{
 		t:         t,
 		cluster:   newCluster(t),
@@ -224,10 +225,10 @@ func TestFrozen(t *testing.T) {
 func TestFrozenInAPush(t *testing.T) {
 	t.Run("the write is lost", func(t *testing.T) {
 		p := newPair(t)
-		faults := testenv.NewHTTPFaults(t, p.cluster.config)
+		faults := kubeenv.NewHTTPFaults(t, p.cluster.config)
 		p.start(faults.Config(), p.cluster.config)
 		p.publish(p.active, 1, "?wait=published&timeout=20s")
-		faults.Set(testenv.Fault{Match: testenv.Writes, Hang: true})
+		faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Hang: true})
 		p.frozenInPush(func() bool { return faults.Count() > 0 })
 		faults.Set()
 		p.resume()

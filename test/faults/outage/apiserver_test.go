@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -26,7 +27,7 @@ const leasePrefix = "outage-"
 // journald through a proxy that can be cut.
 type apiServer struct {
 	t          *testing.T
-	kubernetes *testenv.Kubernetes
+	kubernetes *kubeenv.Kubernetes
 	namespace  string
 	client     *coordination.CoordinationV1Client
 	config     *rest.Config // for journald
@@ -35,7 +36,7 @@ type apiServer struct {
 
 func newAPIServer(t *testing.T) *apiServer {
 	t.Helper()
-	kubernetes := testenv.NewKubernetes(t)
+	kubernetes := kubeenv.NewKubernetes(t)
 	client, err := coordination.NewForConfig(kubernetes.Config)
 	require.NoError(t, err)
 	at, _, err := rest.DefaultServerUrlFor(kubernetes.Config)
@@ -43,7 +44,7 @@ func newAPIServer(t *testing.T) *apiServer {
 	a := &apiServer{
 		t:          t,
 		kubernetes: kubernetes,
-		namespace:  testenv.Namespace(t, kubernetes.Config),
+		namespace:  kubeenv.Namespace(t, kubernetes.Config),
 		client:     client,
 		config:     rest.CopyConfig(kubernetes.Config),
 		proxy:      testenv.NewTCPProxy(t, at.Host),

@@ -17,6 +17,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -29,7 +30,7 @@ const maxStaleness = 15 * time.Second
 // is cut off from NATS. That instance must stop reporting the old leader, in
 // both responses and streams.
 func TestCutOffInstanceNamesNoLeader(t *testing.T) {
-	_, nats := testenv.NATS(t)
+	_, nats := natsenv.Server(t)
 	proxy := testenv.NewTCPProxy(t, strings.TrimPrefix(nats, "nats://"))
 	config := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))

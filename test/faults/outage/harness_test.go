@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -103,7 +103,7 @@ groups:
     targets:
       - {name: %s, kind: k8s/lease, namespace: %s, object: "%s{component}"}
       - {name: %s, kind: zk, layout: json, path: %q}
-`, testenv.Kubeconfig(t, kubernetes.config), servers, group, kubernetesTarget, kubernetes.namespace, leasePrefix, zooKeeperTarget, znodePrefix+"{component}")
+`, kubeenv.Kubeconfig(t, kubernetes.config), servers, group, kubernetesTarget, kubernetes.namespace, leasePrefix, zooKeeperTarget, znodePrefix+"{component}")
 }
 
 // electFirstLeaders gives every component its first leader, and waits until all

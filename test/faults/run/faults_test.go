@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -101,12 +102,12 @@ func TestNeverTwoJobs(t *testing.T) {
 func TestNeverTwoJobsWithLease(t *testing.T) {
 	t.Parallel()
 	l := locker{server: strings.Trim(strings.TrimPrefix(kube.Config(t).Host, "https:"), "/")}
-	prefix := testenv.Namespace(t, kube.Config(t)) // a new name for each run
+	prefix := kubeenv.Namespace(t, kube.Config(t)) // a new name for each run
 	l.command = func(t *testing.T, server, lock, host, job string) *exec.Cmd {
 		config := rest.CopyConfig(kube.Config(t))
 		config.Host = "https://" + server
 		return bin.Command(t.Context(), "run", "default/job", "--lease", prefix+lock, "--lease-duration", lease(),
-			"--kubeconfig", testenv.Kubeconfig(t, config), "--name", host, "--", job)
+			"--kubeconfig", kubeenv.Kubeconfig(t, config), "--name", host, "--", job)
 	}
 	l.endure(t, faults)
 }

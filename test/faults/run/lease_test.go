@@ -19,13 +19,14 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 // pod returns a kubeconfig with only the rights that the guide names, in a new namespace with the released Lease beat.
 func pod(t *testing.T) (kubeconfig, namespace string, leases typed.LeaseInterface) {
 	config := kube.Config(t)
-	namespace, kubeconfig = testenv.Namespace(t, config), testenv.Kubeconfig(t, config)
+	namespace, kubeconfig = kubeenv.Namespace(t, config), kubeenv.Kubeconfig(t, config)
 	name, rights := meta.ObjectMeta{Name: "beat"}, roles.NewForConfigOrDie(config)
 	_, err := rights.Roles(namespace).Create(t.Context(), &rbac.Role{ObjectMeta: name, Rules: []rbac.PolicyRule{
 		{APIGroups: []string{coordination.GroupName}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update", "watch"}},
@@ -71,7 +72,7 @@ func TestLeaseIsDeletedOrEmptied(t *testing.T) {
 func TestLeaseWithAndWithoutJournald(t *testing.T) {
 	t.Parallel()
 	kubeconfig, namespace, _ := pod(t)
-	server := serve(t, fmt.Sprintf("kubernetes: {kubeconfig: %q}", testenv.Kubeconfig(t, kube.Config(t))), "--observe", "kubernetes")
+	server := serve(t, fmt.Sprintf("kubernetes: {kubeconfig: %q}", kubeenv.Kubeconfig(t, kube.Config(t))), "--observe", "kubernetes")
 	u, component, job := userOf(t, server), namespace+"/leases/beat", writeJob(t, "")
 	host := func(name string, more ...string) *process {
 		return u.start("run "+component+" --lease beat --lease-duration 5m --kubeconfig "+kubeconfig+" --name "+name, append(more, "--", job)...)

@@ -18,11 +18,12 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 var (
-	kube   testenv.SharedKubernetes
+	kube   kubeenv.SharedKubernetes
 	bin    journald.Program
 	isFull = os.Getenv("JOURNALD_INTEROP") != ""
 )

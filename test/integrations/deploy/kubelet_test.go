@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // The API server has no nodes. In place of a kubelet, these functions run each
@@ -92,7 +92,7 @@ func (c *cluster) startPod(set *appsv1.StatefulSet, ordinal int32, server *rest.
 	account := rest.AnonymousClientConfig(server)
 	account.BearerToken = c.token(set.Namespace, pod.ServiceAccountName)
 	return c.Start(fmt.Sprintf("journald %s --listen 127.0.0.1:%d --kubeconfig %s",
-		localize(strings.Join(container.Args, " ")), 8086+ordinal, testenv.Kubeconfig(c.t, account)))
+		localize(strings.Join(container.Args, " ")), 8086+ordinal, kubeenv.Kubeconfig(c.t, account)))
 }
 
 func (c *cluster) volumeFiles(namespace string, volume *corev1.Volume) map[string]string {

@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 
 var (
 	program journald.Program
-	kube    testenv.SharedKubernetes
+	kube    kubeenv.SharedKubernetes
 )
 
 type withKubernetes struct{ *testing.M }
@@ -54,7 +55,7 @@ func newCluster(t *testing.T) *cluster {
 	_, err := exec.LookPath("kubectl")
 	require.NoError(t, err, "install it with `apt-get install -y kubernetes-client`")
 	c := &cluster{Shell: newShell(t), t: t, config: kube.Config(t)}
-	c.Env = append(c.Env, "IMAGE=team/journald", "KUBECONFIG="+testenv.Kubeconfig(t, c.config))
+	c.Env = append(c.Env, "IMAGE=team/journald", "KUBECONFIG="+kubeenv.Kubeconfig(t, c.config))
 	return c
 }
 

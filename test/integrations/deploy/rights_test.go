@@ -24,8 +24,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -50,7 +50,7 @@ func TestRights(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t)
-			namespace := testenv.Namespace(t, c.config)
+			namespace := kubeenv.Namespace(t, c.config)
 			c.Write("values.yaml", "config: "+strings.ReplaceAll(task.config, "NS", namespace))
 			c.Run("helm install journald -f values.yaml -n " + namespace + " " + chart)
 			path := "/apis/rbac.authorization.k8s.io/v1/" +

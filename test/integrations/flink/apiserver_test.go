@@ -25,7 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	v1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -41,7 +41,7 @@ type cluster struct {
 	t         *testing.T
 	namespace string
 	maps      v1.ConfigMapInterface
-	faults    *testenv.HTTPFaults
+	faults    *kubeenv.HTTPFaults
 	late      *lateWrites
 }
 
@@ -50,8 +50,8 @@ func newCluster(t *testing.T, unfenced bool) *cluster {
 	config := kube.Config(t)
 	c := &cluster{
 		t:         t,
-		namespace: testenv.Namespace(t, config),
-		faults:    testenv.NewHTTPFaults(t, config),
+		namespace: kubeenv.Namespace(t, config),
+		faults:    kubeenv.NewHTTPFaults(t, config),
 	}
 	client, err := v1.NewForConfig(config)
 	require.NoError(t, err)

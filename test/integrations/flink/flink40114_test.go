@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -140,10 +140,10 @@ func (i *incident) churn() error {
 func (i *incident) failing() error {
 	i.revoke(5)
 	i.grant(6)
-	for n, fault := range []testenv.Fault{
+	for n, fault := range []kubeenv.Fault{
 		{Status: http.StatusServiceUnavailable},
 		{Status: http.StatusTooManyRequests, RetryAfter: time.Second},
-		{Status: http.StatusInternalServerError, Match: testenv.Writes, Applied: false},
+		{Status: http.StatusInternalServerError, Match: kubeenv.Writes, Applied: false},
 	} {
 		i.faults.Set(fault)
 		before := i.faults.Count()

@@ -19,14 +19,14 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const stepTimeout = 60 * time.Second
 
 var (
-	kube    testenv.SharedKubernetes
+	kube    kubeenv.SharedKubernetes
 	program journald.Program
 )
 
@@ -56,7 +56,7 @@ groups:
   - name: flink
     policy: {%s}
     targets: [{name: cm, kind: k8s/configmap, layout: flink, namespace: %s, object: leaders}]
-`, filepath.Join(dir, "data"), testenv.Kubeconfig(t, &rest.Config{Host: api}), policy, namespace), 0o600))
+`, filepath.Join(dir, "data"), kubeenv.Kubeconfig(t, &rest.Config{Host: api}), policy, namespace), 0o600))
 	p := program.Start(t, "--config", config)
 	t.Cleanup(func() { p.Terminate(stepTimeout) })
 	return &publisher{t, p, journald.NewClient()}

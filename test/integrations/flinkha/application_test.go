@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // Lines of the logs.
@@ -88,7 +88,7 @@ func startApplication(c *cluster, d distribution, members int, more options) *ap
 // keepOut keeps a standby on Kubernetes from taking the lock.
 func (a access) keepOut() {
 	if a.faults != nil {
-		a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: testenv.Writes})
+		a.faults.Set(kubeenv.Fault{Status: http.StatusForbidden, Match: kubeenv.Writes})
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	v1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const (
@@ -94,7 +94,7 @@ func newCluster(t *testing.T) *cluster {
 	config := kube.Config(t)
 	client, err := v1.NewForConfig(config)
 	require.NoError(t, err)
-	namespace := testenv.Namespace(t, config)
+	namespace := kubeenv.Namespace(t, config)
 	c := emptyCluster(t)
 	c.maps = client.ConfigMaps(namespace)
 	c.options = options{
@@ -272,7 +272,7 @@ func (c *cluster) absences(from, to time.Time) (found []absence) {
 // access connects one process to the API server through a fault-injecting
 // proxy.
 type access struct {
-	faults  *testenv.HTTPFaults
+	faults  *kubeenv.HTTPFaults
 	options options
 }
 
@@ -281,20 +281,20 @@ func (c *cluster) access() access {
 	if c.maps == nil { // ZooKeeper
 		return access{options: c.options}
 	}
-	faults := testenv.NewHTTPFaults(c.t, kube.Config(c.t))
+	faults := kubeenv.NewHTTPFaults(c.t, kube.Config(c.t))
 	return access{
 		faults,
-		c.options.with(options{"kubernetes.config.file": testenv.Kubeconfig(c.t, faults.Config())}),
+		c.options.with(options{"kubernetes.config.file": kubeenv.Kubeconfig(c.t, faults.Config())}),
 	}
 }
 
 // refuse answers every request with 403, which Flink's client does not retry.
-func (a access) refuse() { a.faults.Set(testenv.Fault{Status: http.StatusForbidden}) }
+func (a access) refuse() { a.faults.Set(kubeenv.Fault{Status: http.StatusForbidden}) }
 
 // refuseLock refuses only writes of the lock, so that the process loses it but
 // otherwise keeps working.
 func (a access) refuseLock() {
-	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
+	a.faults.Set(kubeenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
 		return r.Method == http.MethodPatch
 	}})
 }
@@ -307,7 +307,7 @@ func (a access) refuseConfirmations() {
 	const repeated = 10
 	reads, isTaken := 0, false // refuse nothing until the lock has been taken
 	// Calls of Match are serialized.
-	a.faults.Set(testenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
+	a.faults.Set(kubeenv.Fault{Status: http.StatusForbidden, Match: func(r *http.Request) bool {
 		switch {
 		case !strings.HasSuffix(r.URL.Path, "-cluster-config-map"):
 			return false

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // lockHandover takes the lock of fabric8's elector in JobManagers without the
@@ -30,7 +30,7 @@ groups:
 - name: %[3]s
   policy: {handover: lock}
   targets: [{name: lock, kind: k8s/election, layout: configmap, namespace: %[2]s, object: %[3]s-cluster-config-map, components: [lock], observe: true}]
-`, testenv.Kubeconfig(t, kube.Config(t)), p.options["kubernetes.namespace"], p.id))
+`, kubeenv.Kubeconfig(t, kube.Config(t)), p.options["kubernetes.namespace"], p.id))
 	j.awaitLeader(p.now().holder)
 	j.await("the lock has a term", func(g api.Group) bool {
 		return g.Components["lock"] != nil && g.Components["lock"].Term != nil

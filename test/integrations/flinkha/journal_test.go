@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/secured"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -52,7 +52,7 @@ func newObservingJournal(c *cluster, members int) *journal {
 		"groups: [{name: %s, policy: {election: external, flapping: 100, health: {holdDown: %s}}}]\n", c.id, holdDown)
 	if c.maps != nil {
 		config += fmt.Sprintf("kubernetes: {kubeconfig: %s}\nobserve: {kubernetes: {namespaces: [%s]}}\n",
-			testenv.Kubeconfig(c.t, kube.Config(c.t)), c.options["kubernetes.namespace"])
+			kubeenv.Kubeconfig(c.t, kube.Config(c.t)), c.options["kubernetes.namespace"])
 	}
 	return startJournal(c, members, config)
 }

@@ -8,10 +8,11 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 var (
-	kube      testenv.SharedKubernetes
+	kube      kubeenv.SharedKubernetes
 	zookeeper testenv.SharedZooKeeper
 	bin       journald.Program
 )

@@ -22,8 +22,8 @@ import (
 	typed "k8s.io/client-go/kubernetes/typed/apps/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -34,7 +34,7 @@ func operator(t *testing.T) {
 	config := kube.Config(t)
 	jars, err := javabuild.Classpath(t.Context(), "operator/pom.xml", "")
 	require.NoError(t, err)
-	namespace := testenv.Namespace(t, config)
+	namespace := kubeenv.Namespace(t, config)
 	apps, err := typed.NewForConfig(config)
 	require.NoError(t, err)
 	resources, err := dynamic.NewForConfig(config)
@@ -90,7 +90,7 @@ func startOperator(c *cluster, jars, namespace string) {
 	t.Helper()
 	// The operator's client can't parse the test administrator's key, so it
 	// connects through a proxy that holds the key.
-	t.Setenv("KUBECONFIG", testenv.Kubeconfig(t, testenv.NewHTTPFaults(t, kube.Config(t)).Config()))
+	t.Setenv("KUBECONFIG", kubeenv.Kubeconfig(t, kubeenv.NewHTTPFaults(t, kube.Config(t)).Config()))
 	t.Setenv("FLINK_CONF_DIR", emptyConfiguration(t))
 	t.Setenv("FLINK_PLUGINS_DIR", t.TempDir())
 	t.Setenv("OPERATOR_NAMESPACE", namespace)

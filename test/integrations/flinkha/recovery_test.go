@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const (
@@ -147,11 +147,11 @@ func (a access) failBeforeJobConfirms() (began <-chan struct{}) {
 		return jobReads <= delays
 	}
 	a.faults.Set(
-		testenv.Fault{Status: http.StatusTooManyRequests, Match: func(r *http.Request) bool {
+		kubeenv.Fault{Status: http.StatusTooManyRequests, Match: func(r *http.Request) bool {
 			reads++
 			return reads%2 == 0 && isFailing(r)
 		}},
-		testenv.Fault{Status: http.StatusInternalServerError, Match: func(r *http.Request) bool {
+		kubeenv.Fault{Status: http.StatusInternalServerError, Match: func(r *http.Request) bool {
 			return reads%2 == 1 && isFailing(r)
 		}})
 	return begin

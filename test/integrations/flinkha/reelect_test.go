@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/view"
 )
@@ -46,7 +46,7 @@ groups:
 - name: %[3]s
   policy: {authority: backend, onErase: reelect}
   targets: [{name: cm, kind: k8s/configmap, layout: flink, namespace: %[2]s, object: %[3]s-cluster-config-map, guarded: true}]
-`, testenv.Kubeconfig(t, kube.Config(t)), c.options["kubernetes.namespace"], c.id))
+`, kubeenv.Kubeconfig(t, kube.Config(t)), c.options["kubernetes.namespace"], c.id))
 	j.await("the leaders are known", func(g api.Group) bool { return len(g.Components) == len(components()) })
 	isAlerted := func(g api.Group) bool {
 		return slices.ContainsFunc(g.Components["restserver"].Alerts, func(alert view.Alert) bool {
@@ -100,5 +100,5 @@ func (a access) hidingHolder(t *testing.T, holder *atomic.Value) options {
 	server := httptest.NewServer(proxy)
 	t.Cleanup(server.Close)
 	config.Host = server.URL
-	return options{"kubernetes.config.file": testenv.Kubeconfig(t, config)}
+	return options{"kubernetes.config.file": kubeenv.Kubeconfig(t, config)}
 }

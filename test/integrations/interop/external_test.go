@@ -21,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/loopdisk"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -147,7 +148,7 @@ func (e *election) useEmbeddedNATS() {
 
 // useExternalNATS stores the journal in a NATS server, which agents connect to.
 func (e *election) useExternalNATS() {
-	nats := testenv.NewNATSProcesses(e.t, 1)
+	nats := natsenv.NewProcesses(e.t, 1)
 	e.journal = nats.URL()
 	e.server = bin.Start(e.t, append(e.args, "--nats-url", e.journal)...)
 	e.kill = func() { nats.Kill("n1") }

@@ -20,7 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/adapters/zk"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -73,7 +73,7 @@ func TestFlinkReadsTheConfigMap(t *testing.T) {
 			config := kube.Config(t)
 			client, err := typed.NewForConfig(config)
 			require.NoError(t, err)
-			maps := client.ConfigMaps(testenv.Namespace(t, config))
+			maps := client.ConfigMaps(kubeenv.Namespace(t, config))
 			original, err := maps.Create(t.Context(), flinkConfigMap(), metav1.CreateOptions{})
 			require.NoError(t, err)
 			spec := journal.Target{
@@ -193,7 +193,7 @@ func kubeconfig(t *testing.T, config *rest.Config) string {
 	t.Helper()
 	out := clientcmdapi.NewConfig()
 	out.Clusters["test"] = &clientcmdapi.Cluster{
-		Server: testenv.NewHTTPFaults(t, config).Config().Host,
+		Server: kubeenv.NewHTTPFaults(t, config).Config().Host,
 	}
 	out.Contexts["test"] = &clientcmdapi.Context{Cluster: "test"}
 	out.CurrentContext = "test"

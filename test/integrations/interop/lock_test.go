@@ -17,8 +17,8 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -94,7 +94,7 @@ func TestTransferOfAnUnmodifiedElector(t *testing.T) {
 	config := kube.Config(t)
 	clientset, err := kubernetes.NewForConfig(config)
 	require.NoError(t, err)
-	all := &controllers{t: t, clientset: clientset, namespace: testenv.Namespace(t, config)}
+	all := &controllers{t: t, clientset: clientset, namespace: kubeenv.Namespace(t, config)}
 	s := &servedGroup{t: t, name: "kube", client: journald.NewClient()}
 	s.server = bin.Start(t, "--data", t.TempDir(), "--config", s.file("journald.yaml", fmt.Sprintf(`
 nats: {maxBytes: 64MiB}

@@ -12,19 +12,21 @@ import (
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
 
 var (
-	kube      testenv.SharedKubernetes
+	kube      kubeenv.SharedKubernetes
 	zookeeper testenv.SharedZooKeeper
 	bin       journald.Program
 )
 
 func TestMain(m *testing.M) {
-	if testenv.IsNATSNode() {
-		os.Exit(testenv.BeNATSNode())
+	if natsenv.IsNode() {
+		os.Exit(natsenv.BeNode())
 	}
 	os.Exit(bin.Run(fixture{zookeeper.Run, fixture{kube.Run, m}}))
 }

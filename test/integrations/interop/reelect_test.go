@@ -16,8 +16,8 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/k8s"
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
@@ -84,7 +84,7 @@ func newFlinkCluster(t *testing.T) *flinkCluster {
 	config := kube.Config(t)
 	client, err := typed.NewForConfig(config)
 	require.NoError(t, err)
-	f := &flinkCluster{t: t, namespace: testenv.Namespace(t, config), config: kubeconfig(t, config)}
+	f := &flinkCluster{t: t, namespace: kubeenv.Namespace(t, config), config: kubeconfig(t, config)}
 	f.maps = client.ConfigMaps(f.namespace)
 	f.target, _ = kubernetesTarget(t, config, f.spec())
 	f.contender = flinkProgram(t, "FlinkContender", "flink-2").start(t,

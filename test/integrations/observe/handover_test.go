@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 // TestTransferOfDruidsElector takes the lock of the official Java client (rule
@@ -25,8 +25,8 @@ func TestTransferOfDruidsElector(t *testing.T) {
 	require.NoError(t, err)
 	classes, err := javabuild.Compile(t.Context(), "java", jars, "DruidElector")
 	require.NoError(t, err)
-	config := testenv.NewKubernetes(t).Config
-	kubeconfig, namespace := testenv.Kubeconfig(t, testenv.NewHTTPFaults(t, config).Config()), testenv.Namespace(t, config)
+	config := kubeenv.NewKubernetes(t).Config
+	kubeconfig, namespace := kubeenv.Kubeconfig(t, kubeenv.NewHTTPFaults(t, config).Config()), kubeenv.Namespace(t, config)
 	server := program.Start(t, "--data", t.TempDir(), "--kubeconfig", kubeconfig, "--config", writeFile(t, t.TempDir(), "journald.yaml", fmt.Sprintf(`
 groups:
 - name: druid

@@ -28,6 +28,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -110,10 +111,10 @@ func (l *leases) elect(ctx context.Context, name string, r *rand.Rand) {
 func BenchmarkCluster(b *testing.B) {
 	seed := rand.Uint64()
 	b.Log("seed", seed)
-	kube := testenv.NewKubernetes(b)
+	kube := kubeenv.NewKubernetes(b)
 	config := rest.CopyConfig(kube.Config)
 	config.QPS = -1
-	all := &leases{LeaseInterface: coordination.NewForConfigOrDie(config).Leases(testenv.Namespace(b, config))}
+	all := &leases{LeaseInterface: coordination.NewForConfigOrDie(config).Leases(kubeenv.Namespace(b, config))}
 	ctx, stopElectors := context.WithCancel(b.Context())
 	var electors sync.WaitGroup
 	defer electors.Wait()
@@ -130,7 +131,7 @@ func BenchmarkCluster(b *testing.B) {
 
 	network := testenv.NewTCPProxy(b, strings.TrimPrefix(config.Host, "https://"))
 	config.Host = "https://" + network.Addr()
-	args := []string{"--data", b.TempDir(), "--observe", "kubernetes", "--kubeconfig", testenv.Kubeconfig(b, config)}
+	args := []string{"--data", b.TempDir(), "--observe", "kubernetes", "--kubeconfig", kubeenv.Kubeconfig(b, config)}
 	started := time.Now()
 	server := program.Start(b, args...)
 	count := func(text string) int { return strings.Count(run(b, server, "get", "leaders"), text) }

@@ -27,6 +27,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const installPatroni = "on Debian: apt-get install patroni postgresql python3-etcd python3-consul python3-kazoo"
@@ -43,8 +44,8 @@ func keyStore(patroni, journald, address string) store {
 }
 
 func kubernetesStore(t *testing.T) store {
-	config := testenv.NewKubernetes(t).Config
-	namespace := testenv.Namespace(t, config)
+	config := kubeenv.NewKubernetes(t).Config
+	namespace := kubeenv.Namespace(t, config)
 	for _, name := range []string{"pg1", "pg2"} {
 		_, err := clientset.New(t, config).CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"app": "pg", "cluster-name": "batman"}},
@@ -52,7 +53,7 @@ func kubernetesStore(t *testing.T) store {
 		}, metav1.CreateOptions{})
 		require.NoError(t, err)
 	}
-	file := testenv.Kubeconfig(t, config)
+	file := kubeenv.Kubeconfig(t, config)
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	loaded, err := clientcmd.Load(text)

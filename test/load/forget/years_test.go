@@ -22,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/metrics"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -104,7 +105,7 @@ type sizes struct{ Candidates, Components, Groups, Keys, Series int }
 func TestYears(t *testing.T) {
 	days, jobs := int(testenv.Number(t, "JOURNALD_DAYS", 60)), int(testenv.Number(t, "JOURNALD_JOBS", 40))
 	ctx, logger := t.Context(), slog.New(slog.NewTextHandler(t.Output(), nil))
-	_, url := testenv.NATS(t, func(o *server.Options) { o.SyncAlways = false })
+	_, url := natsenv.Server(t, func(o *server.Options) { o.SyncAlways = false })
 	connection, err := nats.Connect(url)
 	require.NoError(t, err)
 	t.Cleanup(connection.Close)

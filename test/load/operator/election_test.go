@@ -17,6 +17,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/suspend"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -176,12 +177,12 @@ func TestStandbyIsWokenWithoutJournald(t *testing.T) {
 func TestLostAnswersAndNoRightToWatch(t *testing.T) {
 	t.Parallel()
 	d := newDeployment(t)
-	proxy := testenv.NewHTTPFaults(t, d.config)
+	proxy := kubeenv.NewHTTPFaults(t, d.config)
 	var writes atomic.Int64
 	proxy.Set(
-		testenv.Fault{Match: func(r *http.Request) bool { return r.URL.Query().Has("watch") }, Status: http.StatusForbidden},
-		testenv.Fault{
-			Match:   func(r *http.Request) bool { return testenv.Writes(r) && isForLease(r) && writes.Add(1)%3 == 1 },
+		kubeenv.Fault{Match: func(r *http.Request) bool { return r.URL.Query().Has("watch") }, Status: http.StatusForbidden},
+		kubeenv.Fault{
+			Match:   func(r *http.Request) bool { return kubeenv.Writes(r) && isForLease(r) && writes.Add(1)%3 == 1 },
 			Applied: true, Status: http.StatusInternalServerError,
 		})
 	leader, standby := d.startWith(proxy.Config(), manager).awaitLead(), d.startWith(proxy.Config(), manager)
@@ -204,13 +205,13 @@ func TestPauseOutlastsTheAPIServer(t *testing.T) {
 	config, proxy := throughProxy(t, kube.Config(t))
 	leave, comeBack := proxy.Cut, proxy.Resume
 	if isFull {
-		own := testenv.NewKubernetes(t)
+		own := kubeenv.NewKubernetes(t)
 		config = own.Config
 		leave, comeBack = func() { require.NoError(t, own.StopAPIServer()) }, func() { require.NoError(t, own.StartAPIServer()) }
 	}
 	deploy := func(flags string) (leaders []*replica) {
 		for range pick(1, 10) {
-			d := newDeploymentIn(t, config, testenv.Namespace(t, config))
+			d := newDeploymentIn(t, config, kubeenv.Namespace(t, config))
 			leaders = append(leaders, d.start(flags).awaitLead())
 			d.start(flags)
 		}
@@ -234,10 +235,10 @@ func TestPauseOutlastsTheAPIServer(t *testing.T) {
 func TestPausedLeaderSendsNoWrite(t *testing.T) {
 	forEach(t, pick(1, 10), []string{"-writes -pause 5m"}, func(t *testing.T, d *deployment, flags string) {
 		d.mayOverlap = true // its reconcilers run on
-		proxy := testenv.NewHTTPFaults(t, d.config)
+		proxy := kubeenv.NewHTTPFaults(t, d.config)
 		leader, standby := d.startWith(proxy.Config(), flags).awaitLead(), d.start(flags)
 		leader.awaitWrite()
-		proxy.Set(testenv.Fault{Match: isForLease, Status: http.StatusServiceUnavailable})
+		proxy.Set(kubeenv.Fault{Match: isForLease, Status: http.StatusServiceUnavailable})
 		standby.awaitLead().awaitWrite()
 		d.awaitRenewal()
 		require.False(t, leader.hasEnded())

@@ -16,15 +16,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const root = "../../../"
 
 var (
 	program  journald.Program
-	kube     testenv.SharedKubernetes
+	kube     kubeenv.SharedKubernetes
 	operator string // path of the program
 	isFull   = os.Getenv("JOURNALD_INTEROP") != ""
 )

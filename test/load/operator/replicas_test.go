@@ -19,6 +19,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -40,7 +41,7 @@ type deployment struct {
 
 func newDeployment(t *testing.T) *deployment {
 	config := kube.Config(t)
-	return newDeploymentIn(t, config, testenv.Namespace(t, config))
+	return newDeploymentIn(t, config, kubeenv.Namespace(t, config))
 }
 
 func newDeploymentIn(t *testing.T, config *rest.Config, namespace string) *deployment {
@@ -80,7 +81,7 @@ func (d *deployment) startWith(config *rest.Config, flags string) *replica {
 		r.cmd = exec.Command(program.Command(t.Context()).Path, "run", d.namespace+"/leases/billing", "--lease", "billing",
 			"--kubeconfig", d.kubeconfig(config), "--", "sh", "-c", work)
 	}
-	r.cmd.Env = append(d.env(r.name), "POD_NAME="+r.name, "KUBECONFIG="+testenv.Kubeconfig(t, config))
+	r.cmd.Env = append(d.env(r.name), "POD_NAME="+r.name, "KUBECONFIG="+kubeenv.Kubeconfig(t, config))
 	r.cmd.Stdout, r.cmd.Stderr = &r.out, &r.log
 	testenv.Leash(r.cmd)
 	require.NoError(t, r.cmd.Start())
@@ -99,7 +100,7 @@ func (d *deployment) startWith(config *rest.Config, flags string) *replica {
 const underRun = "run"
 
 func (d *deployment) kubeconfig(config *rest.Config) string {
-	path := testenv.Kubeconfig(d.t, config)
+	path := kubeenv.Kubeconfig(d.t, config)
 	file, err := clientcmd.LoadFromFile(path)
 	require.NoError(d.t, err)
 	file.Contexts[file.CurrentContext].Namespace = d.namespace

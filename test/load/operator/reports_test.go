@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/secured"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -42,7 +43,7 @@ type reported struct {
 func newReported(t *testing.T, members int, observes bool) *reported {
 	d, config := newDeployment(t), quickPolicy
 	if observes {
-		config += fmt.Sprintf("kubernetes: {kubeconfig: %q}\nobserve: {kubernetes: {namespaces: [%s]}}", testenv.Kubeconfig(t, d.config), d.namespace)
+		config += fmt.Sprintf("kubernetes: {kubeconfig: %q}\nobserve: {kubernetes: {namespaces: [%s]}}", kubeenv.Kubeconfig(t, d.config), d.namespace)
 	}
 	j := secured.Start(t, &program, secured.Setup{Members: members, Group: d.namespace, Candidates: "billing-*", Config: config})
 	d.env = func(pod string) []string {

@@ -23,6 +23,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/clientset"
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -47,7 +48,7 @@ type shop struct {
 func newShop(t *testing.T) *shop {
 	s := &shop{deployment: newDeployment(t), Shell: newShell(t, testenv.Helm(t))}
 	s.Replace = []string{"shop", s.namespace}
-	s.Env = append(s.Env, "KUBECONFIG="+testenv.Kubeconfig(t, s.config))
+	s.Env = append(s.Env, "KUBECONFIG="+kubeenv.Kubeconfig(t, s.config))
 	s.settings = s.Expand(`
   observe: {kubernetes: {namespaces: [shop]}}
   services: {enabled: true, namespaces: [shop], allow: [{namespace: shop, groups: ["jobs-*"]}]}
@@ -70,7 +71,7 @@ func newShop(t *testing.T) *shop {
 }
 
 func (s *shop) launch(config *rest.Config, data, more string, args ...string) *journald.Process {
-	file := writeConfig(s.t, fmt.Sprintf("%s  kubernetes: {kubeconfig: %q}\n  %s", s.settings, testenv.Kubeconfig(s.t, config), more))
+	file := writeConfig(s.t, fmt.Sprintf("%s  kubernetes: {kubeconfig: %q}\n  %s", s.settings, kubeenv.Kubeconfig(s.t, config), more))
 	return program.Launch(s.t, append(args, "--data", data, "--config", file)...)
 }
 
@@ -312,20 +313,20 @@ func TestServiceIsToldWhatIsWrong(t *testing.T) {
 }
 
 func isSliceWrite(r *http.Request) bool {
-	return testenv.Writes(r) && strings.Contains(r.URL.Path, "endpointslices")
+	return kubeenv.Writes(r) && strings.Contains(r.URL.Path, "endpointslices")
 }
 
 func TestServiceSurvivesFailedWrites(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	proxy := testenv.NewHTTPFaults(t, s.account)
+	proxy := kubeenv.NewHTTPFaults(t, s.account)
 	s.use(s.launch(proxy.Config(), t.TempDir(), ""))
 	s.addService("billing", "", "web", "")
 	for _, isApplied := range []bool{false, true} {
 		failOnce := func(change func()) {
 			var writes atomic.Int64
 			isFirst := func(r *http.Request) bool { return isSliceWrite(r) && writes.Add(1) == 1 }
-			proxy.Set(testenv.Fault{Match: isFirst, Applied: isApplied, Status: http.StatusInternalServerError})
+			proxy.Set(kubeenv.Fault{Match: isFirst, Applied: isApplied, Status: http.StatusInternalServerError})
 			change()
 			patiently.Until(t, "a write fails", func() bool { return writes.Load() > 0 })
 		}
@@ -337,7 +338,7 @@ func TestServiceSurvivesFailedWrites(t *testing.T) {
 		s.awaitBackends("billing", "")
 		s.awaitState("in-sync")
 	}
-	proxy.Set(testenv.Fault{Match: isSliceWrite, Status: http.StatusForbidden})
+	proxy.Set(kubeenv.Fault{Match: isSliceWrite, Status: http.StatusForbidden})
 	s.elect("billing-2")
 	s.awaitEvent("billing", "WriteRefused")
 }
@@ -348,8 +349,8 @@ func TestServiceIgnoresAnInstanceThatWasFrozen(t *testing.T) {
 	var members []*journald.Process
 	var writes [3]atomic.Int64
 	for i, route := range routes {
-		proxy := testenv.NewHTTPFaults(t, s.account)
-		proxy.Set(testenv.Fault{Match: func(r *http.Request) bool { return isSliceWrite(r) && writes[i].Add(1) < 0 }})
+		proxy := kubeenv.NewHTTPFaults(t, s.account)
+		proxy.Set(kubeenv.Fault{Match: func(r *http.Request) bool { return isSliceWrite(r) && writes[i].Add(1) < 0 }})
 		members = append(members, s.launch(proxy.Config(), t.TempDir(), fmt.Sprintf(
 			`nats: {replicas: 3, cluster: {name: j, listen: %q, routes: ["nats://%s"]}}`, route, strings.Join(routes, `", "nats://`)),
 			"--instance", fmt.Sprint("journald-", i)))

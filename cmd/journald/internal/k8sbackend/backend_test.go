@@ -11,12 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/k8sbackend"
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/scenario"
 )
 
-var kube testenv.SharedKubernetes
+var kube kubeenv.SharedKubernetes
 
 func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { os.Exit(kube.Run(m)) }
 // server. Those with a lock are refused.
 func TestScenariosOnConfigMaps(t *testing.T) {
 	config := kube.Config(t)
-	backend, err := k8sbackend.New(t.Context(), config, testenv.Namespace(t, config), slog.New(slog.DiscardHandler))
+	backend, err := k8sbackend.New(t.Context(), config, kubeenv.Namespace(t, config), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
 		s, err := scenario.LoadFile(file)

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Command elector contends for a Lease with client-go's leader election, until
 // its input ends. It then releases the Lease.
 //

@@ -1,3 +1,5 @@
+//go:build chaos
+
 // Command worker is a service for TestTruth. It takes part in an election until
 // SIGTERM, and works while it leads.
 //

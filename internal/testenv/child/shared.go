@@ -1,4 +1,4 @@
-package testenv
+package child
 
 import (
 	"context"
@@ -8,19 +8,19 @@ import (
 	"testing"
 )
 
-// shared holds a server that all tests of a package use, because it is too slow
+// Shared holds a server that all tests of a package use, because it is too slow
 // to start for each. It is started on first use, so a run of tests that don't
 // need it does not pay for it. The zero value is ready to use.
-type shared[T interface{ Stop() error }] struct {
+type Shared[T interface{ Stop() error }] struct {
 	mu          sync.Mutex
 	startCalled bool
 	server      T     // valid if startCalled is set and err is nil
 	err         error // result of the start
 }
 
-// get returns the server, and starts it on the first call. A failed start is
-// not retried: it fails every test that calls get.
-func (s *shared[T]) get(tb testing.TB, start func(context.Context) (T, error)) T {
+// Get returns the server, and starts it on the first call. A failed start is
+// not retried: it fails every test that calls Get.
+func (s *Shared[T]) Get(tb testing.TB, start func(context.Context) (T, error)) T {
 	tb.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,9 +34,9 @@ func (s *shared[T]) get(tb testing.TB, start func(context.Context) (T, error)) T
 	return s.server
 }
 
-// run runs the tests, stops the server if it was started, and returns the exit
+// Run runs the tests, stops the server if it was started, and returns the exit
 // code for TestMain.
-func (s *shared[T]) run(tests interface{ Run() int }) int {
+func (s *Shared[T]) Run(tests interface{ Run() int }) int {
 	code := tests.Run()
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,4 +1,4 @@
-package testenv
+package child
 
 import (
 	"errors"
@@ -16,35 +16,35 @@ import (
 // could die between the start and the write, and leak the program.
 const registerScript = `echo $$ > "$0" && exec "$@"`
 
-// process is a child process that does not outlive the test process. While it
-// runs, it has a PID file in the directory of a [reaper], which kills all such
+// Process is a child process that does not outlive the test process. While it
+// runs, it has a PID file in the directory of a [Reaper], which kills all such
 // processes when the test process ends.
-type process struct {
+type Process struct {
 	cmd     *exec.Cmd
 	pidFile string
 	exited  chan struct{}
 	err     error // result of Wait; valid once exited is closed
 }
 
-// start runs a program. The name must differ from those of the reaper's other
+// Start runs a program. The name must differ from those of the reaper's other
 // running processes. The program's stdout and stderr go to output.
-func (r *reaper) start(name string, output io.Writer, program string, args ...string) (*process, error) {
-	pidFile := filepath.Join(r.dir, name+".pid")
+func (r *Reaper) Start(name string, output io.Writer, program string, args ...string) (*Process, error) {
+	pidFile := filepath.Join(r.Dir, name+".pid")
 	cmd := exec.Command("/bin/sh", append([]string{"-c", registerScript, pidFile, program}, args...)...)
-	cmd.Dir = r.dir
+	cmd.Dir = r.Dir
 	cmd.Stdout, cmd.Stderr = output, output
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting %s: %w", name, err)
 	}
 
-	p := &process{cmd: cmd, pidFile: pidFile, exited: make(chan struct{})}
+	p := &Process{cmd: cmd, pidFile: pidFile, exited: make(chan struct{})}
 	go p.wait()
 	return p, nil
 }
 
 // wait waits for the process to exit, and removes its PID file. The system may
 // reuse the ID, and the reaper must not kill an unrelated process.
-func (p *process) wait() {
+func (p *Process) wait() {
 	err := p.cmd.Wait()
 	// There is no file if the process was killed before it wrote it.
 	if removeErr := os.Remove(p.pidFile); !errors.Is(removeErr, os.ErrNotExist) {
@@ -54,8 +54,11 @@ func (p *process) wait() {
 	close(p.exited)
 }
 
+// Exited returns a channel that is closed when the process has ended.
+func (p *Process) Exited() <-chan struct{} { return p.exited }
+
 // running reports whether the process has not ended.
-func (p *process) running() bool {
+func (p *Process) running() bool {
 	select {
 	case <-p.exited:
 		return false
@@ -65,7 +68,7 @@ func (p *process) running() bool {
 }
 
 // signal sends a signal. It returns an error if the process has ended.
-func (p *process) signal(s os.Signal) error {
+func (p *Process) signal(s os.Signal) error {
 	if err := p.cmd.Process.Signal(s); err != nil {
 		return fmt.Errorf("sending %s to process %d: %w", s, p.cmd.Process.Pid, err)
 	}
@@ -74,7 +77,7 @@ func (p *process) signal(s os.Signal) error {
 
 // kill sends SIGKILL and waits for the process to exit. It is not an error if
 // the process has already exited.
-func (p *process) kill() error {
+func (p *Process) kill() error {
 	err := p.cmd.Process.Kill()
 	if errors.Is(err, os.ErrProcessDone) {
 		err = nil
@@ -87,7 +90,7 @@ func (p *process) kill() error {
 
 // stop sends SIGTERM and waits for the process to end. After the timeout it
 // kills the process and returns an error.
-func (p *process) stop(timeout time.Duration) error {
+func (p *Process) stop(timeout time.Duration) error {
 	if !p.running() {
 		return nil
 	}

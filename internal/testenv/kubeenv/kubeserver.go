@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"cmp"
@@ -11,10 +11,13 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/child"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
 const (
+	loopback         = "127.0.0.1"
 	startTimeout     = 2 * time.Minute // other tests may run beside this one
 	stopTimeout      = 2 * time.Minute // a busy API server ends its requests first
 	kubePollInterval = 100 * time.Millisecond
@@ -25,7 +28,7 @@ const (
 // it is ready. The arguments are fixed, so a server that is stopped and started
 // again has the same address and data.
 type kubeServer struct {
-	member
+	child.Member
 	program    string
 	args       []string
 	url        string
@@ -33,10 +36,10 @@ type kubeServer struct {
 	readyPaths []string // paths that respond with 200 once it serves
 }
 
-func newEtcd(binaries Binaries, port, peerPort int, data string) *kubeServer {
+func newEtcd(binaries testenv.Binaries, port, peerPort int, data string) *kubeServer {
 	url := "http://" + net.JoinHostPort(loopback, strconv.Itoa(port))
 	return &kubeServer{
-		member:     member{name: "etcd"},
+		Member:     child.Member{Name: "etcd"},
 		program:    binaries.Etcd,
 		url:        url,
 		client:     http.DefaultClient,
@@ -53,7 +56,7 @@ func newEtcd(binaries Binaries, port, peerPort int, data string) *kubeServer {
 // newAPIServer returns an API server with the address and certificate authority
 // of config.
 func newAPIServer(
-	binaries Binaries, config *rest.Config, port int, identity *kubeIdentity, etcd *kubeServer,
+	binaries testenv.Binaries, config *rest.Config, port int, identity *kubeIdentity, etcd *kubeServer,
 ) (*kubeServer, error) {
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
@@ -61,7 +64,7 @@ func newAPIServer(
 	}
 
 	s := &kubeServer{
-		member:     member{name: "kube-apiserver"},
+		Member:     child.Member{Name: "kube-apiserver"},
 		program:    binaries.APIServer,
 		url:        config.Host,
 		client:     client,
@@ -90,7 +93,7 @@ func newAPIServer(
 			"--disable-admission-plugins=ServiceAccount",
 		},
 	}
-	if binaries.Version == PrebuiltKubernetesVersion {
+	if binaries.Version == testenv.PrebuiltKubernetesVersion {
 		// A watch without a resource version would wait for etcd's
 		// progress reports, which etcd 3.4 does not send, and fail. So
 		// would the periodic estimates of object sizes.
@@ -100,10 +103,10 @@ func newAPIServer(
 }
 
 // start starts the process, and waits until the server is ready.
-func (s *kubeServer) start(r *reaper) (err error) {
+func (s *kubeServer) start(r *child.Reaper) (err error) {
 	// Fewer garbage collections save a quarter of the processor time.
 	command := append([]string{"GOGC=400", s.program}, s.args...)
-	if s.process, err = r.start(s.name, &s.output, "env", command...); err != nil {
+	if s.Process, err = r.Start(s.Name, &s.Output, "env", command...); err != nil {
 		return err
 	}
 
@@ -111,10 +114,10 @@ func (s *kubeServer) start(r *reaper) (err error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), startTimeout,
 		fmt.Errorf("%s passed", startTimeout))
 	defer cancel()
-	go func(p *process) {
-		<-p.exited
+	go func(p *child.Process) {
+		<-p.Exited()
 		cancel()
-	}(s.process)
+	}(s.Process)
 
 	for _, path := range s.readyPaths {
 		if err := s.await(ctx, s.url+path); err != nil {
@@ -131,7 +134,7 @@ func (s *kubeServer) await(ctx context.Context, url string) error {
 	if (wait.For{Every: kubePollInterval}).HoldsDuring(ctx, func() bool { err = s.get(ctx, url); return err == nil }) {
 		return nil
 	}
-	return cmp.Or(s.failure(), fmt.Errorf("waiting for %s: %w: %w\n%s", s.name, context.Cause(ctx), err, &s.output))
+	return cmp.Or(s.Failure(), fmt.Errorf("waiting for %s: %w: %w\n%s", s.Name, context.Cause(ctx), err, &s.Output))
 }
 
 func (s *kubeServer) get(ctx context.Context, url string) error {

@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"context"
@@ -8,12 +8,14 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 // Kubernetes is a kube-apiserver with its own etcd. There is no controller and
@@ -24,7 +26,7 @@ type Kubernetes struct {
 	// limit. It stays valid when the API server is restarted.
 	Config *rest.Config
 
-	reaper          *reaper // cleans up even if the test process is killed
+	reaper          *child.Reaper // cleans up even if the test process is killed
 	etcd, apiServer *kubeServer
 }
 
@@ -33,11 +35,11 @@ type Kubernetes struct {
 // limits only the installation of the binaries on first use; the start has
 // timeouts of its own.
 func StartKubernetes(ctx context.Context) (*Kubernetes, error) {
-	binaries, err := KubeBinaries(ctx, io.Discard)
+	binaries, err := testenv.KubeBinaries(ctx, io.Discard)
 	if err != nil {
 		return nil, err
 	}
-	k, err := startKubernetes(binaries, freePorts)
+	k, err := startKubernetes(binaries, testenv.FreePorts)
 	if err != nil {
 		return nil, fmt.Errorf("starting Kubernetes: %w", err)
 	}
@@ -45,7 +47,7 @@ func StartKubernetes(ctx context.Context) (*Kubernetes, error) {
 }
 
 // startKubernetes retries with other ports if another program has taken one.
-func startKubernetes(binaries Binaries, ports func(n int) ([]int, error)) (k *Kubernetes, err error) {
+func startKubernetes(binaries testenv.Binaries, ports func(n int) ([]int, error)) (k *Kubernetes, err error) {
 	for range kubeAttempts {
 		var p []int
 		if p, err = ports(3); err != nil {
@@ -62,20 +64,20 @@ func startKubernetes(binaries Binaries, ports func(n int) ([]int, error)) (k *Ku
 	return nil, err
 }
 
-func startKubernetesOn(ports []int, binaries Binaries) (*Kubernetes, error) {
-	reaper, err := startReaper()
+func startKubernetesOn(ports []int, binaries testenv.Binaries) (*Kubernetes, error) {
+	reaper, err := child.StartReaper()
 	if err != nil {
 		return nil, err
 	}
 	k := &Kubernetes{reaper: reaper}
 	if err := k.start(ports, binaries); err != nil {
-		return nil, errors.Join(err, reaper.reap())
+		return nil, errors.Join(err, reaper.Reap())
 	}
 	return k, nil
 }
 
-func (k *Kubernetes) start(ports []int, binaries Binaries) error {
-	identity, err := newKubeIdentity(k.reaper.dir)
+func (k *Kubernetes) start(ports []int, binaries testenv.Binaries) error {
+	identity, err := newKubeIdentity(k.reaper.Dir)
 	if err != nil {
 		return err
 	}
@@ -98,7 +100,7 @@ func (k *Kubernetes) start(ports []int, binaries Binaries) error {
 // StopAPIServer stops the API server and leaves etcd running. Connections are
 // refused until StartAPIServer.
 func (k *Kubernetes) StopAPIServer() error {
-	if err := k.apiServer.stop(stopTimeout); err != nil {
+	if err := k.apiServer.Stop(stopTimeout); err != nil {
 		return fmt.Errorf("stopping the API server: %w", err)
 	}
 	return nil
@@ -116,7 +118,7 @@ func (k *Kubernetes) StartAPIServer() error {
 // Stop kills the servers and removes their data. It does both even if it
 // returns an error.
 func (k *Kubernetes) Stop() error {
-	if err := errors.Join(k.apiServer.kill(), k.etcd.kill(), k.reaper.reap()); err != nil {
+	if err := errors.Join(k.apiServer.Kill(), k.etcd.Kill(), k.reaper.Reap()); err != nil {
 		return fmt.Errorf("stopping Kubernetes: %w", err)
 	}
 	return nil
@@ -140,18 +142,18 @@ func NewKubernetes(tb testing.TB) *Kubernetes {
 
 // SharedKubernetes is one API server for all tests of a package. The first
 // Config starts it, and Run stops it. Its zero value is ready for use.
-type SharedKubernetes struct{ shared shared[*Kubernetes] }
+type SharedKubernetes struct{ shared child.Shared[*Kubernetes] }
 
 // Config returns an administrator's configuration for the shared API server.
 // Each test should use its own Namespace.
 func (s *SharedKubernetes) Config(tb testing.TB) *rest.Config {
 	tb.Helper()
-	return rest.CopyConfig(s.shared.get(tb, StartKubernetes).Config)
+	return rest.CopyConfig(s.shared.Get(tb, StartKubernetes).Config)
 }
 
 // Run runs the tests, a *testing.M, and then stops the API server. It returns
 // the exit code for TestMain.
-func (s *SharedKubernetes) Run(tests interface{ Run() int }) int { return s.shared.run(tests) }
+func (s *SharedKubernetes) Run(tests interface{ Run() int }) int { return s.shared.Run(tests) }
 
 // Namespace creates a namespace with a unique name.
 func Namespace(tb testing.TB, config *rest.Config) string {
@@ -167,28 +169,4 @@ func Namespace(tb testing.TB, config *rest.Config) string {
 	require.NoError(tb, err)
 	require.Equal(tb, http.StatusCreated, response.StatusCode, "creating a namespace: %s", body)
 	return name
-}
-
-// tail is a buffer that keeps the last 8 KiB written to it.
-type tail struct {
-	mu     sync.Mutex
-	buffer []byte
-}
-
-const tailSize = 8 << 10
-
-// Write implements [io.Writer]. It never returns an error.
-func (t *tail) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.buffer = append(t.buffer, p...)
-	t.buffer = t.buffer[max(0, len(t.buffer)-tailSize):]
-	return len(p), nil
-}
-
-// String returns the content of the buffer.
-func (t *tail) String() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return string(t.buffer)
 }

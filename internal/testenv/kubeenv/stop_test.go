@@ -1,6 +1,6 @@
 //go:build servers
 
-package testenv
+package kubeenv
 
 import (
 	"net"
@@ -8,19 +8,21 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
 // TestStoppedKubernetesLeavesNothing also has to find other ports, since a
 // program has taken one.
 func TestStoppedKubernetesLeavesNothing(t *testing.T) {
-	binaries, err := KubeBinaries(t.Context(), t.Output())
+	binaries, err := testenv.KubeBinaries(t.Context(), t.Output())
 	require.NoError(t, err)
 	taken, err := net.Listen("tcp", net.JoinHostPort(loopback, "0"))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, taken.Close()) }()
 	attempts := 0
 	k, err := startKubernetes(binaries, func(n int) ([]int, error) {
-		ports, err := freePorts(n)
+		ports, err := testenv.FreePorts(n)
 		if attempts++; attempts == 1 {
 			ports[1] = taken.Addr().(*net.TCPAddr).Port
 		}
@@ -28,7 +30,7 @@ func TestStoppedKubernetesLeavesNothing(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.Equal(t, 2, attempts)
-	running := pids(t, k.reaper.dir)
+	running := k.reaper.PIDs(t)
 	require.Len(t, running, 2)
 	for _, pid := range running {
 		require.NoError(t, syscall.Kill(pid, 0))
@@ -38,5 +40,5 @@ func TestStoppedKubernetesLeavesNothing(t *testing.T) {
 	for _, pid := range running {
 		require.ErrorIs(t, syscall.Kill(pid, 0), syscall.ESRCH)
 	}
-	require.NoDirExists(t, k.reaper.dir)
+	require.NoDirExists(t, k.reaper.Dir)
 }

@@ -1,6 +1,6 @@
 //go:build servers
 
-package testenv_test
+package kubeenv_test
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -28,45 +28,45 @@ func patch(ctx context.Context, t *testing.T, config *rest.Config, namespace, va
 
 func TestHTTPFaults(t *testing.T) {
 	tests := map[string]struct {
-		fault   testenv.Fault
+		fault   kubeenv.Fault
 		applied bool
 		failed  func(error) bool
 	}{
 		"5xx, not applied": {
-			fault:  testenv.Fault{Status: http.StatusServiceUnavailable},
+			fault:  kubeenv.Fault{Status: http.StatusServiceUnavailable},
 			failed: apierrors.IsServiceUnavailable,
 		},
 		"5xx, applied": {
-			fault:   testenv.Fault{Status: http.StatusInternalServerError, Applied: true},
+			fault:   kubeenv.Fault{Status: http.StatusInternalServerError, Applied: true},
 			applied: true, failed: apierrors.IsInternalError,
 		},
 		"429, not applied": {
-			fault: testenv.Fault{Status: http.StatusTooManyRequests, RetryAfter: 1500 * time.Millisecond},
+			fault: kubeenv.Fault{Status: http.StatusTooManyRequests, RetryAfter: 1500 * time.Millisecond},
 			failed: func(err error) bool {
 				seconds, suggested := apierrors.SuggestsClientDelay(err)
 				return apierrors.IsTooManyRequests(err) && suggested && seconds == 2
 			},
 		},
 		"429, applied": {
-			fault:   testenv.Fault{Status: http.StatusTooManyRequests, Applied: true},
+			fault:   kubeenv.Fault{Status: http.StatusTooManyRequests, Applied: true},
 			applied: true, failed: apierrors.IsTooManyRequests,
 		},
 		"broken connection, not applied": {
 			failed: unanswered,
 		},
 		"broken connection, applied": {
-			fault:   testenv.Fault{Applied: true},
+			fault:   kubeenv.Fault{Applied: true},
 			applied: true, failed: unanswered,
 		},
 	}
 	config := kube.Config(t)
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			namespace := testenv.Namespace(t, config)
+			namespace := kubeenv.Namespace(t, config)
 			createConfigMap(t, config, namespace, map[string]string{"k": "before"})
-			faults := testenv.NewHTTPFaults(t, config)
+			faults := kubeenv.NewHTTPFaults(t, config)
 
-			test.fault.Match = testenv.Writes
+			test.fault.Match = kubeenv.Writes
 			faults.Set(test.fault)
 			err := patch(t.Context(), t, faults.Config(), namespace, "after")
 			require.True(t, test.failed(err), "got %v", err)
@@ -98,10 +98,10 @@ func TestHTTPFaultsHangUntilTheClientGivesUp(t *testing.T) {
 	for name, applied := range map[string]bool{"applied": true, "not applied": false} {
 		t.Run(name, func(t *testing.T) {
 			config := kube.Config(t)
-			namespace := testenv.Namespace(t, config)
+			namespace := kubeenv.Namespace(t, config)
 			createConfigMap(t, config, namespace, map[string]string{"k": "before"})
-			faults := testenv.NewHTTPFaults(t, config)
-			faults.Set(testenv.Fault{Match: testenv.Writes, Applied: applied, Hang: true})
+			faults := kubeenv.NewHTTPFaults(t, config)
+			faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Applied: applied, Hang: true})
 
 			ctx, giveUp := context.WithCancel(t.Context())
 			result := make(chan error)
@@ -118,10 +118,10 @@ func TestHTTPFaultsHangUntilTheClientGivesUp(t *testing.T) {
 
 func TestHTTPFaultsHitOneInN(t *testing.T) {
 	config := kube.Config(t)
-	namespace := testenv.Namespace(t, config)
+	namespace := kubeenv.Namespace(t, config)
 	createConfigMap(t, config, namespace, map[string]string{"k": "before"})
-	faults := testenv.NewHTTPFaults(t, config)
-	faults.Set(testenv.Fault{Match: testenv.Writes, Every: 3, Status: http.StatusBadGateway})
+	faults := kubeenv.NewHTTPFaults(t, config)
+	faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Every: 3, Status: http.StatusBadGateway})
 
 	var failed []int
 	for i := range 9 {
@@ -136,12 +136,12 @@ func TestHTTPFaultsHitOneInN(t *testing.T) {
 
 func TestHTTPFaultsLetTheFirstMatchDecide(t *testing.T) {
 	config := kube.Config(t)
-	namespace := testenv.Namespace(t, config)
+	namespace := kubeenv.Namespace(t, config)
 	createConfigMap(t, config, namespace, map[string]string{"k": "before"})
-	faults := testenv.NewHTTPFaults(t, config)
+	faults := kubeenv.NewHTTPFaults(t, config)
 	faults.Set(
-		testenv.Fault{Match: testenv.Writes, Status: http.StatusServiceUnavailable},
-		testenv.Fault{Status: http.StatusTooManyRequests},
+		kubeenv.Fault{Match: kubeenv.Writes, Status: http.StatusServiceUnavailable},
+		kubeenv.Fault{Status: http.StatusTooManyRequests},
 	)
 	require.True(t, apierrors.IsServiceUnavailable(patch(t.Context(), t, faults.Config(), namespace, "after")))
 	_, err := serverVersion(t, faults.Config())
@@ -150,24 +150,24 @@ func TestHTTPFaultsLetTheFirstMatchDecide(t *testing.T) {
 
 func TestHTTPFaultsPassTrueRefusals(t *testing.T) {
 	config := kube.Config(t)
-	faults := testenv.NewHTTPFaults(t, config)
-	err := patch(t.Context(), t, faults.Config(), testenv.Namespace(t, config), "no such configmap")
+	faults := kubeenv.NewHTTPFaults(t, config)
+	err := patch(t.Context(), t, faults.Config(), kubeenv.Namespace(t, config), "no such configmap")
 	require.True(t, apierrors.IsNotFound(err), "got %v", err)
 	require.Zero(t, faults.Count())
 }
 
 func TestHTTPFaultsStreamWatches(t *testing.T) {
 	config := kube.Config(t)
-	faults := testenv.NewHTTPFaults(t, config)
-	faults.Set(testenv.Fault{Match: testenv.Writes, Status: http.StatusInternalServerError})
+	faults := kubeenv.NewHTTPFaults(t, config)
+	faults.Set(kubeenv.Fault{Match: kubeenv.Writes, Status: http.StatusInternalServerError})
 	requireWatchStreams(t, faults.Config(), config)
 }
 
 func TestHTTPFaultsEndOpenWatchesOnClose(t *testing.T) {
 	config := kube.Config(t)
-	faults, err := testenv.StartHTTPFaults(t.Context(), config)
+	faults, err := kubeenv.StartHTTPFaults(t.Context(), config)
 	require.NoError(t, err)
-	watcher := watchConfigMaps(t.Context(), t, faults.Config(), testenv.Namespace(t, config))
+	watcher := watchConfigMaps(t.Context(), t, faults.Config(), kubeenv.Namespace(t, config))
 	require.NoError(t, faults.Close())
 	for range watcher.ResultChan() {
 	}

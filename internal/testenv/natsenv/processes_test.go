@@ -1,16 +1,16 @@
-package testenv_test
+package natsenv_test
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
 // Whatever becomes of a node, the others go on, and it has all when it is back.
 func TestNATSProcessesSurviveTheLossOfANode(t *testing.T) {
-	nodes := testenv.NewNATSProcesses(t, 3)
+	nodes := natsenv.NewProcesses(t, 3)
 	js := connect(t, nodes.URL())
 	stream := createStream(t, js, 3)
 	publish(t, js, "before")

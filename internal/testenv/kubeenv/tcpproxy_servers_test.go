@@ -1,6 +1,6 @@
 //go:build servers
 
-package testenv_test
+package kubeenv_test
 
 import (
 	"testing"

@@ -1,4 +1,5 @@
-package testenv
+// Package natsenv starts real NATS servers for tests, alone or as a cluster.
+package natsenv
 
 import (
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -25,10 +27,10 @@ const (
 	natsMaxMemory    = 64 << 20
 )
 
-// NATS starts a server with JetStream, which syncs every write to disk, and
+// Server starts a server with JetStream, which syncs every write to disk, and
 // returns it with its client URL. configure changes its options. At the end of
 // the test the server is stopped and its store removed.
-func NATS(tb testing.TB, configure ...func(*server.Options)) (*server.Server, string) {
+func Server(tb testing.TB, configure ...func(*server.Options)) (*server.Server, string) {
 	tb.Helper()
 	options := nodeOptions("n1", tb.TempDir())
 	for _, change := range configure {
@@ -42,23 +44,23 @@ func NATS(tb testing.TB, configure ...func(*server.Options)) (*server.Server, st
 	return node, node.ClientURL()
 }
 
-// NATSNodes is a cluster of NATS servers in this process, named n1, n2 and so
+// Nodes is a cluster of NATS servers in this process, named n1, n2 and so
 // on. Each has JetStream and syncs every write to disk. Its methods must be
 // called by the test's goroutine, and fail the test on an error.
-type NATSNodes struct {
+type Nodes struct {
 	tb      testing.TB
 	options []*server.Options
 	nodes   []*server.Server // parallel to options; nil for a stopped node
 }
 
-// NATSCluster starts size servers (three, for streams of three replicas). It
+// Cluster starts size servers (three, for streams of three replicas). It
 // returns when JetStream has a meta leader that all of them follow.
-func NATSCluster(tb testing.TB, size int, configure ...func(*server.Options)) *NATSNodes {
+func Cluster(tb testing.TB, size int, configure ...func(*server.Options)) *Nodes {
 	tb.Helper()
 	dir := tb.TempDir()
 	var errs error
 	for attempt := range natsAttempts { // another program may have taken a free port
-		c := &NATSNodes{tb: tb, nodes: make([]*server.Server, size)}
+		c := &Nodes{tb: tb, nodes: make([]*server.Server, size)}
 		err := c.start(filepath.Join(dir, strconv.Itoa(attempt)), configure)
 		if err == nil {
 			tb.Cleanup(c.stopAll)
@@ -71,8 +73,8 @@ func NATSCluster(tb testing.TB, size int, configure ...func(*server.Options)) *N
 	return nil
 }
 
-func (c *NATSNodes) start(dir string, configure []func(*server.Options)) error {
-	ports, err := freePorts(2 * len(c.nodes))
+func (c *Nodes) start(dir string, configure []func(*server.Options)) error {
+	ports, err := testenv.FreePorts(2 * len(c.nodes))
 	if err != nil {
 		return err
 	}
@@ -92,14 +94,14 @@ func (c *NATSNodes) start(dir string, configure []func(*server.Options)) error {
 // accepts connections. Streams are assigned to servers by the leader of a Raft
 // group, JetStream's meta group. All running nodes must follow that leader, and
 // it must know them all.
-func (c *NATSNodes) awaitMeta() error {
+func (c *Nodes) awaitMeta() error {
 	if !(wait.For{}).Holds(c.metaReady) {
 		return errors.New("no meta leader that all nodes follow within a minute")
 	}
 	return nil
 }
 
-func (c *NATSNodes) metaReady() bool {
+func (c *Nodes) metaReady() bool {
 	if len(c.nodes) == 1 {
 		return true // a single server has no meta group
 	}
@@ -120,18 +122,18 @@ func (c *NATSNodes) metaReady() bool {
 
 // URL returns the client URLs of all nodes, including stopped ones, as
 // nats.Connect takes them.
-func (c *NATSNodes) URL() string { return clientURLs(c.options...) }
+func (c *Nodes) URL() string { return clientURLs(c.options...) }
 
 // Node returns the server with this name, or nil while it is stopped.
-func (c *NATSNodes) Node(name string) *server.Server {
+func (c *Nodes) Node(name string) *server.Server {
 	c.tb.Helper()
 	return c.nodes[c.index(name)]
 }
 
 // StopNode shuts a node down and waits for that. Its store remains. A node
-// hands its leaderships over first; the nodes of NATSProcesses can be killed
+// hands its leaderships over first; the nodes of Processes can be killed
 // without that.
-func (c *NATSNodes) StopNode(name string) {
+func (c *Nodes) StopNode(name string) {
 	c.tb.Helper()
 	i := c.index(name)
 	stopNode(c.nodes[i])
@@ -141,7 +143,7 @@ func (c *NATSNodes) StopNode(name string) {
 // StartNode starts stopped nodes again, with the same addresses and stores. It
 // returns when all running nodes follow one meta leader. If a majority is
 // stopped, one call has to start enough nodes for a majority.
-func (c *NATSNodes) StartNode(names ...string) {
+func (c *Nodes) StartNode(names ...string) {
 	c.tb.Helper()
 	for _, name := range names {
 		i := c.index(name)
@@ -159,7 +161,7 @@ func (c *NATSNodes) StartNode(names ...string) {
 	}
 }
 
-func (c *NATSNodes) index(name string) int {
+func (c *Nodes) index(name string) int {
 	c.tb.Helper()
 	i := slices.IndexFunc(c.options, func(o *server.Options) bool { return o.ServerName == name })
 	if i < 0 {
@@ -168,7 +170,7 @@ func (c *NATSNodes) index(name string) int {
 	return i
 }
 
-func (c *NATSNodes) stopAll() {
+func (c *Nodes) stopAll() {
 	for i, node := range c.nodes {
 		stopNode(node)
 		c.nodes[i] = nil

@@ -1,4 +1,4 @@
-package testenv_test
+package natsenv_test
 
 import (
 	"os"
@@ -8,7 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -32,7 +32,7 @@ func createStream(t *testing.T, js jetstream.JetStream, replicas int) jetstream.
 }
 
 func TestNATSStores(t *testing.T) {
-	server, url := testenv.NATS(t)
+	server, url := natsenv.Server(t)
 	js := connect(t, url)
 	stream := createStream(t, js, 1)
 	ack, err := js.Publish(t.Context(), "s.a", []byte("x"))
@@ -49,7 +49,7 @@ func TestNATSStores(t *testing.T) {
 func TestNATSLeavesNothing(t *testing.T) {
 	var dir string
 	t.Run("a test", func(t *testing.T) {
-		server, url := testenv.NATS(t)
+		server, url := natsenv.Server(t)
 		createStream(t, connect(t, url), 1)
 		dir = server.JetStreamConfig().StoreDir
 	})
@@ -58,7 +58,7 @@ func TestNATSLeavesNothing(t *testing.T) {
 }
 
 func TestNATSClusterSurvivesTheLossOfANode(t *testing.T) {
-	cluster := testenv.NATSCluster(t, 3)
+	cluster := natsenv.Cluster(t, 3)
 	js := connect(t, cluster.URL())
 	stream := createStream(t, js, 3)
 	publish(t, js, "before")

@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"context"
@@ -31,9 +31,9 @@ func (k *Kubernetes) Restore() error {
 	return nil
 }
 
-func (k *Kubernetes) dataDir() string { return filepath.Join(k.reaper.dir, "data") }
+func (k *Kubernetes) dataDir() string { return filepath.Join(k.reaper.Dir, "data") }
 
-func (k *Kubernetes) backupDir() string { return filepath.Join(k.reaper.dir, "backup") }
+func (k *Kubernetes) backupDir() string { return filepath.Join(k.reaper.Dir, "backup") }
 
 // whileStopped stops the API server and etcd, runs action, and starts them
 // again, even if action fails.
@@ -41,7 +41,7 @@ func (k *Kubernetes) whileStopped(action func() error) error {
 	if err := k.StopAPIServer(); err != nil {
 		return err
 	}
-	if err := k.etcd.stop(stopTimeout); err != nil {
+	if err := k.etcd.Stop(stopTimeout); err != nil {
 		return fmt.Errorf("stopping etcd: %w", err)
 	}
 
@@ -65,7 +65,7 @@ func replace(directory, source string) error {
 // affects all tests that are using the shared server.
 func (s *SharedKubernetes) FillEtcd(tb testing.TB) {
 	tb.Helper()
-	k := s.shared.get(tb, StartKubernetes)
+	k := s.shared.Get(tb, StartKubernetes)
 	tb.Cleanup(func() {
 		if err := k.setAlarm(context.WithoutCancel(tb.Context()), "DEACTIVATE"); err != nil {
 			tb.Error(err)

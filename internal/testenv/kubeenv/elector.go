@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"os"
@@ -51,7 +51,7 @@ func electorProgram(tb testing.TB) string {
 	}
 
 	program := filepath.Join(tb.TempDir(), "elector")
-	build := exec.Command("go", "build", "-ldflags=-s", "-o", program,
+	build := exec.Command("go", "build", "-tags=servers", "-ldflags=-s", "-o", program,
 		"github.com/leadership-journal/journald/internal/testenv/cmd/elector")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if output, err := build.CombinedOutput(); err != nil {

@@ -1,6 +1,6 @@
 //go:build servers
 
-package testenv_test
+package kubeenv_test
 
 import (
 	"context"
@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 func newClient(t *testing.T, config *rest.Config) *typed.CoreV1Client {
@@ -65,7 +66,7 @@ func TestAPIServerIsTheVersionThatWasInstalled(t *testing.T) {
 
 func TestAPIServerRefusesAStaleResourceVersion(t *testing.T) {
 	config := kube.Config(t)
-	namespace := testenv.Namespace(t, config)
+	namespace := kubeenv.Namespace(t, config)
 	configMaps := newClient(t, config).ConfigMaps(namespace)
 	stale := createConfigMap(t, config, namespace, map[string]string{"k": "1"})
 
@@ -82,7 +83,7 @@ func TestAPIServerRefusesAStaleResourceVersion(t *testing.T) {
 
 func TestNamespacesAreFresh(t *testing.T) {
 	config := kube.Config(t)
-	one, other := testenv.Namespace(t, config), testenv.Namespace(t, config)
+	one, other := kubeenv.Namespace(t, config), kubeenv.Namespace(t, config)
 	require.NotEqual(t, one, other)
 }
 
@@ -95,7 +96,7 @@ func TestWatchSeesAnUpdate(t *testing.T) {
 // through the other to show it while the watch stays open.
 func requireWatchStreams(t *testing.T, watching, writing *rest.Config) {
 	t.Helper()
-	namespace := testenv.Namespace(t, writing)
+	namespace := kubeenv.Namespace(t, writing)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	watcher := watchConfigMaps(ctx, t, watching, namespace)
@@ -116,13 +117,13 @@ func watchConfigMaps(ctx context.Context, t *testing.T, config *rest.Config, nam
 }
 
 func TestKubernetesKeepsItsData(t *testing.T) {
-	own := testenv.NewKubernetes(t)
+	own := kubeenv.NewKubernetes(t)
 	t.Run("through a restart", func(t *testing.T) { restarts(t, own) })
 	t.Run("in a backup", func(t *testing.T) { restores(t, own) })
 }
 
-func restarts(t *testing.T, own *testenv.Kubernetes) {
-	namespace := testenv.Namespace(t, own.Config)
+func restarts(t *testing.T, own *kubeenv.Kubernetes) {
+	namespace := kubeenv.Namespace(t, own.Config)
 	createConfigMap(t, own.Config, namespace, map[string]string{"k": "kept"})
 
 	require.NoError(t, own.StopAPIServer())
@@ -135,8 +136,8 @@ func restarts(t *testing.T, own *testenv.Kubernetes) {
 	require.Equal(t, map[string]string{"k": "kept"}, configMapData(t, own.Config, namespace))
 }
 
-func restores(t *testing.T, own *testenv.Kubernetes) {
-	namespace := testenv.Namespace(t, own.Config)
+func restores(t *testing.T, own *kubeenv.Kubernetes) {
+	namespace := kubeenv.Namespace(t, own.Config)
 	kept := createConfigMap(t, own.Config, namespace, map[string]string{"k": "kept"})
 	require.NoError(t, own.Backup())
 

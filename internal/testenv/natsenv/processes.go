@@ -1,4 +1,4 @@
-package testenv
+package natsenv
 
 import (
 	"context"
@@ -16,6 +16,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/child"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -33,20 +35,20 @@ const (
 	natsTestStream = "testenv-trial"
 )
 
-// IsNATSNode reports whether NATSProcesses started this process as a node. The
-// TestMain of a package that uses NATSProcesses has to begin with it:
+// IsNode reports whether Processes started this process as a node. The
+// TestMain of a package that uses Processes has to begin with it:
 //
 //	func TestMain(m *testing.M) {
-//		if testenv.IsNATSNode() {
-//			os.Exit(testenv.BeNATSNode())
+//		if natsenv.IsNode() {
+//			os.Exit(natsenv.BeNode())
 //		}
 //		os.Exit(m.Run())
 //	}
-func IsNATSNode() bool { return len(os.Args) > 1 && os.Args[1] == natsArgument }
+func IsNode() bool { return len(os.Args) > 1 && os.Args[1] == natsArgument }
 
-// BeNATSNode runs a node until SIGTERM and returns the exit code of the
+// BeNode runs a node until SIGTERM and returns the exit code of the
 // process.
-func BeNATSNode() int {
+func BeNode() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	if err := serveNATS(ctx, os.Args[2:]); err != nil {
@@ -77,24 +79,24 @@ func serveNATS(ctx context.Context, args []string) error {
 	return nil
 }
 
-// NATSProcesses is a cluster like that of NATSCluster, except that each server
+// Processes is a cluster like that of Cluster, except that each server
 // is a process of its own, which can be killed and frozen. Its methods must be
 // called by the test's goroutine, and fail the test on an error.
 //
 // It needs no nats-server program. The test binary already links the server, so
-// it runs itself once for each node; see [IsNATSNode].
-type NATSProcesses struct {
+// it runs itself once for each node; see [IsNode].
+type Processes struct {
 	tb      testing.TB
-	reaper  *reaper
+	reaper  *child.Reaper
 	ports   []int
 	options []*server.Options
-	nodes   []*member
+	nodes   []*child.Member
 }
 
-// NewNATSProcesses starts size servers until the end of the test: three, for
+// NewProcesses starts size servers until the end of the test: three, for
 // streams of three replicas, or one without a cluster. It returns when streams
-// can be placed on all of them. The package's TestMain has to call IsNATSNode.
-func NewNATSProcesses(tb testing.TB, size int) *NATSProcesses {
+// can be placed on all of them. The package's TestMain has to call IsNode.
+func NewProcesses(tb testing.TB, size int) *Processes {
 	tb.Helper()
 	var errs error
 	for range natsAttempts { // another program may have taken a free port
@@ -113,19 +115,19 @@ func NewNATSProcesses(tb testing.TB, size int) *NATSProcesses {
 	return nil
 }
 
-func startNATSProcesses(tb testing.TB, size int) (*NATSProcesses, error) {
-	ports, err := freePorts(2 * size)
+func startNATSProcesses(tb testing.TB, size int) (*Processes, error) {
+	ports, err := testenv.FreePorts(2 * size)
 	if err != nil {
 		return nil, err
 	}
-	r, err := startReaper()
+	r, err := child.StartReaper()
 	if err != nil {
 		return nil, err
 	}
 
-	c := &NATSProcesses{tb: tb, reaper: r, ports: ports, options: clusterOptions(r.dir, ports)}
+	c := &Processes{tb: tb, reaper: r, ports: ports, options: clusterOptions(r.Dir, ports)}
 	for _, o := range c.options {
-		c.nodes = append(c.nodes, &member{name: o.ServerName})
+		c.nodes = append(c.nodes, &child.Member{Name: o.ServerName})
 	}
 	if err := c.start(c.nodes...); err != nil {
 		return nil, errors.Join(err, c.stopAll())
@@ -135,17 +137,17 @@ func startNATSProcesses(tb testing.TB, size int) (*NATSProcesses, error) {
 
 // start starts nodes. It returns when they take clients, streams can be placed
 // on all running nodes, and these have caught up.
-func (c *NATSProcesses) start(nodes ...*member) error {
+func (c *Processes) start(nodes ...*child.Member) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	for _, n := range nodes {
-		args := []string{natsArgument, c.reaper.dir, strconv.Itoa(c.index(n.name))}
+		args := []string{natsArgument, c.reaper.Dir, strconv.Itoa(c.index(n.Name))}
 		for _, port := range c.ports {
 			args = append(args, strconv.Itoa(port))
 		}
-		if n.process, err = c.reaper.start(n.name, &n.output, program, args...); err != nil {
+		if n.Process, err = c.reaper.Start(n.Name, &n.Output, program, args...); err != nil {
 			return err
 		}
 	}
@@ -154,19 +156,19 @@ func (c *NATSProcesses) start(nodes ...*member) error {
 
 // await waits until a stream can be created through each of the nodes, and then
 // until the replicas of all streams are current.
-func (c *NATSProcesses) await(nodes []*member) error {
+func (c *Processes) await(nodes []*child.Member) error {
 	for _, n := range nodes {
 		err := retryUntilTimeout(func(ctx context.Context) error {
-			if exitErr := n.failure(); exitErr != nil {
+			if exitErr := n.Failure(); exitErr != nil {
 				return &permanentError{error: exitErr}
 			}
-			url := clientURLs(c.options[c.index(n.name)])
+			url := clientURLs(c.options[c.index(n.Name)])
 			return withJetStream(url, func(js jetstream.JetStream) error {
 				return c.checkPlacement(ctx, js)
 			})
 		})
 		if err != nil {
-			return fmt.Errorf("waiting for %s: %w\n%s", n.name, err, &n.output)
+			return fmt.Errorf("waiting for %s: %w\n%s", n.Name, err, &n.Output)
 		}
 	}
 
@@ -179,10 +181,10 @@ func (c *NATSProcesses) await(nodes []*member) error {
 
 // checkPlacement creates a stream with a replica on each running node, and
 // deletes it again.
-func (c *NATSProcesses) checkPlacement(ctx context.Context, js jetstream.JetStream) error {
+func (c *Processes) checkPlacement(ctx context.Context, js jetstream.JetStream) error {
 	replicas := 0
 	for _, n := range c.nodes {
-		if n.serves() {
+		if n.Serves() {
 			replicas++
 		}
 	}
@@ -204,7 +206,7 @@ func (c *NATSProcesses) checkPlacement(ctx context.Context, js jetstream.JetStre
 // A restarted node has lost its in-memory streams, and nats-server does not
 // accept votes from an empty log. If a test stopped another node before this
 // one has caught up, those streams could not elect a leader.
-func (c *NATSProcesses) checkCaughtUp(ctx context.Context, js jetstream.JetStream) error {
+func (c *Processes) checkCaughtUp(ctx context.Context, js jetstream.JetStream) error {
 	names := js.StreamNames(ctx)
 	for name := range names.Name() {
 		s, err := js.Stream(ctx, name)
@@ -216,7 +218,7 @@ func (c *NATSProcesses) checkCaughtUp(ctx context.Context, js jetstream.JetStrea
 			continue // a single node has no replicas
 		}
 		for _, replica := range info.Cluster.Replicas {
-			if i := c.index(replica.Name); i >= 0 && c.nodes[i].serves() && !replica.Current {
+			if i := c.index(replica.Name); i >= 0 && c.nodes[i].Serves() && !replica.Current {
 				return fmt.Errorf("%s has not caught up with %s", replica.Name, name)
 			}
 		}
@@ -262,10 +264,10 @@ func withJetStream(url string, do func(jetstream.JetStream) error) error {
 
 // URL returns the client URLs of all nodes, including stopped ones, as
 // nats.Connect takes them.
-func (c *NATSProcesses) URL() string { return clientURLs(c.options...) }
+func (c *Processes) URL() string { return clientURLs(c.options...) }
 
 // Leader returns the node that leads a stream. It waits for an election to end.
-func (c *NATSProcesses) Leader(stream string) (name string) {
+func (c *Processes) Leader(stream string) (name string) {
 	c.tb.Helper()
 	err := retryUntilTimeout(func(ctx context.Context) error {
 		return withJetStream(c.URL(), func(js jetstream.JetStream) error {
@@ -287,25 +289,25 @@ func (c *NATSProcesses) Leader(stream string) (name string) {
 }
 
 // Kill kills a running or frozen node and waits for its end. Its data remains.
-func (c *NATSProcesses) Kill(name string) {
+func (c *Processes) Kill(name string) {
 	c.tb.Helper()
-	c.change("killing", name, (*member).kill)
+	c.change("killing", name, (*child.Member).Kill)
 }
 
 // Stop shuts a node down and waits for that. The node hands its leaderships
 // over first. Its data remains.
-func (c *NATSProcesses) Stop(name string) {
+func (c *Processes) Stop(name string) {
 	c.tb.Helper()
-	c.change("stopping", name, func(n *member) error { return n.stop(natsStopTimeout) })
+	c.change("stopping", name, func(n *child.Member) error { return n.Stop(natsStopTimeout) })
 }
 
 // Start starts a stopped or killed node again, with the same address and data.
 // It returns when the node takes clients and has caught up, so that another one
 // can be stopped. It needs a majority of running nodes.
-func (c *NATSProcesses) Start(name string) {
+func (c *Processes) Start(name string) {
 	c.tb.Helper()
-	c.change("starting", name, func(n *member) error {
-		if n.process != nil {
+	c.change("starting", name, func(n *child.Member) error {
+		if n.Process != nil {
 			return errors.New("it runs already")
 		}
 		return c.start(n)
@@ -314,20 +316,20 @@ func (c *NATSProcesses) Start(name string) {
 
 // Freeze suspends a node's process and closes no connection, like a paused
 // machine.
-func (c *NATSProcesses) Freeze(name string) {
+func (c *Processes) Freeze(name string) {
 	c.tb.Helper()
-	c.change("freezing", name, (*member).freeze)
+	c.change("freezing", name, (*child.Member).Freeze)
 }
 
 // Thaw continues a frozen node.
-func (c *NATSProcesses) Thaw(name string) {
+func (c *Processes) Thaw(name string) {
 	c.tb.Helper()
-	c.change("thawing", name, (*member).thaw)
+	c.change("thawing", name, (*child.Member).Thaw)
 }
 
 // change applies an operation to the named node, and fails the test on an
 // error. verb describes the operation in that message.
-func (c *NATSProcesses) change(verb, name string, change func(*member) error) {
+func (c *Processes) change(verb, name string, change func(*child.Member) error) {
 	c.tb.Helper()
 	i := c.index(name)
 	if i < 0 {
@@ -338,18 +340,18 @@ func (c *NATSProcesses) change(verb, name string, change func(*member) error) {
 	}
 }
 
-func (c *NATSProcesses) index(name string) int {
-	return slices.IndexFunc(c.nodes, func(n *member) bool { return n.name == name })
+func (c *Processes) index(name string) int {
+	return slices.IndexFunc(c.nodes, func(n *child.Member) bool { return n.Name == name })
 }
 
 // stopAll shuts the nodes down and removes their data, even if it returns an
 // error.
-func (c *NATSProcesses) stopAll() error {
+func (c *Processes) stopAll() error {
 	var errs []error
 	for _, n := range c.nodes {
-		errs = append(errs, n.stop(natsStopTimeout))
+		errs = append(errs, n.Stop(natsStopTimeout))
 	}
-	if err := errors.Join(append(errs, c.reaper.reap())...); err != nil {
+	if err := errors.Join(append(errs, c.reaper.Reap())...); err != nil {
 		return fmt.Errorf("stopping NATS servers: %w", err)
 	}
 	return nil

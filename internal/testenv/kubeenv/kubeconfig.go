@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"path/filepath"

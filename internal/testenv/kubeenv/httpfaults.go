@@ -1,4 +1,4 @@
-package testenv
+package kubeenv
 
 import (
 	"context"
@@ -53,9 +53,9 @@ func Writes(r *http.Request) bool {
 // server. A client that sees a write fail can't know whether it took effect,
 // and must cope with both cases. The proxy lets a test choose:
 //
-//	proxy := testenv.NewHTTPFaults(t, config)
+//	proxy := kubeenv.NewHTTPFaults(t, config)
 //	// Apply every write, but answer it with an error.
-//	proxy.Set(testenv.Fault{Match: testenv.Writes, Applied: true, Status: 500})
+//	proxy.Set(kubeenv.Fault{Match: kubeenv.Writes, Applied: true, Status: 500})
 //
 // All other requests are forwarded, watches included. Its methods are safe for
 // concurrent use.
