@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -33,7 +34,7 @@ func logger(tb testing.TB) *slog.Logger { return slog.New(slog.NewTextHandler(tb
 
 func connect(tb testing.TB, url string) jetstream.JetStream {
 	tb.Helper()
-	conn, err := nats.Connect(url, nats.ReconnectWait(10*time.Millisecond), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1))
+	conn, err := natsenv.Connect(url, nats.ReconnectWait(10*time.Millisecond), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1))
 	require.NoError(tb, err)
 	tb.Cleanup(conn.Close)
 	js, err := jetstream.New(conn)
@@ -71,17 +72,11 @@ func TestOpenWhileAnotherCreatesTheBucket(t *testing.T) {
 	require.Negative(t, u.times)
 }
 
-// forEachClusterSize runs a test with a bucket on one node, and with one on
-// three.
+// forEachClusterSize is [natsenv.EachSize] with a bucket.
 func forEachClusterSize(t *testing.T, test func(t *testing.T, b *alive.Bucket, js jetstream.JetStream)) {
-	t.Run("one", func(t *testing.T) {
-		_, url := natsenv.Server(t)
-		js := connect(t, url)
-		test(t, open(t, js, 1), js)
-	})
-	t.Run("three", func(t *testing.T) {
-		js := connect(t, natsenv.Cluster(t, 3).URL())
-		test(t, open(t, js, 3), js)
+	natsenv.EachSize(t, func(t *testing.T, nodes int) {
+		js := connect(t, natsenv.URLs(t, nodes))
+		test(t, open(t, js, nodes), js)
 	})
 }
 
@@ -344,48 +339,6 @@ func (u *unreadable) Stream(ctx context.Context, name string) (jetstream.Stream,
 	return u.JetStream.Stream(ctx, name)
 }
 
-func TestLostAnswerIsResolvedWithoutARead(t *testing.T) {
-	ctx := t.Context()
-	js := &unreadable{JetStream: connect(t, natsenv.Cluster(t, 3).URL())}
-	b, f := open(t, js, 3), &faultyRequests{}
-	b.Intercept(f.intercept)
-	revision, err := b.Renew(ctx, k1, heartbeat("1"), 0)
-	require.NoError(t, err)
-	loseAnswer := func() {
-		f.fail(true, nats.ErrTimeout)
-		_, err := b.Renew(ctx, k1, heartbeat("1"), revision)
-		require.ErrorIs(t, err, alive.ErrUnknownOutcome)
-	}
-	conflictOf := func(beat alive.Heartbeat, revision uint64) *alive.Entry {
-		_, err := b.Renew(ctx, k1, beat, revision)
-		return requireConflict(t, err).Found
-	}
-
-	js.refuses = true
-	loseAnswer()
-	afterHealthRun := heartbeat("1")
-	afterHealthRun.Run++
-	found := conflictOf(afterHealthRun, revision)
-	require.Equal(t, "1", found.Incarnation)
-	revision, err = b.Renew(ctx, k1, heartbeat("1"), found.Revision)
-	require.NoError(t, err)
-
-	// The server still has the id of an attempt that it has dropped.
-	f.fail(false, &jetstream.APIError{Code: 409, ErrorCode: 10158})
-	revision, err = b.Renew(ctx, k1, heartbeat("1"), revision)
-	require.NoError(t, err)
-
-	// Another process does not take the attempt for its own, and a tombstone is not missed.
-	js.refuses = false
-	loseAnswer()
-	found = conflictOf(heartbeat("2"), revision)
-	require.Equal(t, "1", found.Incarnation)
-	written, err := b.Expire(ctx, k1, tombstone(9), found.Revision)
-	require.NoError(t, err)
-	require.True(t, written)
-	require.Equal(t, tombstone(9), conflictOf(heartbeat("1"), conflictOf(heartbeat("1"), revision).Revision).Heartbeat)
-}
-
 func TestExistingBucketIsNotCreated(t *testing.T) {
 	_, url := natsenv.Server(t)
 	js := connect(t, url)
@@ -408,14 +361,16 @@ func TestExistingBucketIsNotCreated(t *testing.T) {
 // TestOpenRetriesLostRequests has a cluster that drops requests, as one that
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {
-	_, url := natsenv.Server(t)
-	for nth := range int64(2) {
-		js := natsenv.NewLossy(t, url)
-		js.Lose(nth + 1)
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
-		_, err := alive.Open(ctx, js, alive.Options{Logger: logger(t)})
-		require.NoError(t, err)
-		require.True(t, js.Lost() || nth > 0)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		for nth := range int64(2) {
+			js := natsenv.NewLossy(t, url)
+			js.Lose(nth + 1)
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+			_, err := alive.Open(ctx, js, alive.Options{Logger: logger(t)})
+			require.NoError(t, err)
+			require.True(t, js.Lost() || nth > 0)
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -149,16 +150,17 @@ func TestInvalidKeysAreIgnored(t *testing.T) {
 }
 
 func TestFollowDetectsLostBucket(t *testing.T) {
-	t.Parallel()
-	forEachClusterSize(t, func(t *testing.T, b *alive.Bucket, js jetstream.JetStream) {
-		r := &candidate{t: t, b: b}
-		r.renew()
-		e := startFollow(t, b)
-		e.waitFor("began")
-		require.NoError(t, js.DeleteStream(t.Context(), "KV_alive"))
-		e.waitFor("lost")
-		require.Empty(t, e.waitFor("began"))
-		require.Empty(t, e.waitFor(r.renew()))
+	virtual.Test(t, func(t *testing.T) {
+		forEachClusterSize(t, func(t *testing.T, b *alive.Bucket, js jetstream.JetStream) {
+			r := &candidate{t: t, b: b}
+			r.renew()
+			e := startFollow(t, b)
+			e.waitFor("began")
+			require.NoError(t, js.DeleteStream(t.Context(), "KV_alive"))
+			e.waitFor("lost")
+			require.Empty(t, e.waitFor("began"))
+			require.Empty(t, e.waitFor(r.renew()))
+		})
 	})
 }
 
@@ -188,11 +190,10 @@ func TestFollowDetectsFailedConnection(t *testing.T) {
 		"broken":  {(*testenv.TCPProxy).Cut, (*testenv.TCPProxy).Resume},
 		"stalled": {(*testenv.TCPProxy).Freeze, (*testenv.TCPProxy).Thaw},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			server, url := natsenv.Server(t)
+		virtual.Run(t, name, func(t *testing.T) {
+			_, url := natsenv.Server(t)
 			r := &candidate{t: t, b: open(t, connect(t, url), 1)}
-			proxy := testenv.NewTCPProxy(t, server.Addr().String())
+			proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
 			e := startFollow(t, open(t, connect(t, "nats://"+proxy.Addr()), 1))
 			e.waitFor("began")
 			require.Empty(t, e.waitFor(r.renew()))

@@ -77,9 +77,9 @@ func TestConcurrentRenewals(t *testing.T) {
 // interrupt, and returns their errors.
 func renewUnanswered(t *testing.T, interrupt func(*nats.Conn, context.CancelFunc)) []error {
 	t.Helper()
-	server, url := natsenv.Server(t)
+	_, url := natsenv.Server(t)
 	open(t, connect(t, url), 1)
-	proxy := testenv.NewTCPProxy(t, server.Addr().String())
+	proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
 	js := connect(t, "nats://"+proxy.Addr())
 	b := open(t, js, 1)
 	proxy.Freeze()

@@ -17,6 +17,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/lib/network"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -44,8 +47,8 @@ func (d *limitedConn) Write(p []byte) (int, error) {
 // limitedDialer dials connections that share one limit.
 type limitedDialer struct{ remaining *atomic.Int64 }
 
-func (m *limitedDialer) Dial(network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).Dial(network, address)
+func (m *limitedDialer) Dial(protocol, address string) (net.Conn, error) {
+	conn, err := network.Via(&net.Dialer{Timeout: 5 * time.Second}).Dial(protocol, address)
 	if err != nil {
 		return nil, err
 	}
@@ -68,35 +71,37 @@ func (w *testArchive) limitedJetStream(remaining *atomic.Int64) (jetstream.JetSt
 // existing snapshots and at most one more, which is complete. The next writer
 // can continue.
 func TestWriterIsInterruptedAtAnyByte(t *testing.T) {
-	w := newTestArchiveOn(t, stream.Options{Embedded: &stream.Embedded{Dir: t.TempDir(), Listen: "127.0.0.1:0", MaxStore: 1 << 30}})
-	w.append(400)
-	w.saveAt(100, 200)
-	one, two := w.viewAt(300), w.viewAt(400)
-	var unlimited atomic.Int64
-	unlimited.Store(1 << 40)
-	written := w.saveLimited(&unlimited, func(s *archive.Store) error { _, err := s.Save(t.Context(), one); return err })
-	require.Greater(t, written, int64(4000))
-	for budget := int64(0); budget < written+400; budget += 150 {
-		var remaining atomic.Int64
-		remaining.Store(budget)
-		w.saveLimited(&remaining, func(s *archive.Store) error {
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-			defer cancel()
-			_, err := s.Save(ctx, two)
-			return err
-		})
-		newest := w.newestView()
-		require.Contains(t, []uint64{300, 400}, newest.Sequence(), "after %d bytes", budget)
-		require.Equal(t, map[uint64]string{300: one.Hash(), 400: two.Hash()}[newest.Sequence()], newest.Hash())
-		w.removeSnapshot(400)
-	}
-	w.store.SetAbandonedAfter(0)
-	w.saveAt(400)
-	require.EqualValues(t, 400, w.newestView().Sequence())
-	w.requireValidSnapshots()
-	parts, err := w.stream().Info(t.Context(), jetstream.WithSubjectFilter("$O."+archive.Bucket+".C.>"))
-	require.NoError(t, err)
-	require.Len(t, parts.State.Subjects, len(w.list()), "the incomplete objects are removed")
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchiveOn(t, stream.Options{URL: natsenv.URLs(t, 1), MaxBytes: 256 << 20})
+		w.append(400)
+		w.saveAt(100, 200)
+		one, two := w.viewAt(300), w.viewAt(400)
+		var unlimited atomic.Int64
+		unlimited.Store(1 << 40)
+		written := w.saveLimited(&unlimited, func(s *archive.Store) error { _, err := s.Save(t.Context(), one); return err })
+		require.Greater(t, written, int64(4000))
+		for budget := int64(0); budget < written+400; budget += 150 {
+			var remaining atomic.Int64
+			remaining.Store(budget)
+			w.saveLimited(&remaining, func(s *archive.Store) error {
+				ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+				defer cancel()
+				_, err := s.Save(ctx, two)
+				return err
+			})
+			newest := w.newestView()
+			require.Contains(t, []uint64{300, 400}, newest.Sequence(), "after %d bytes", budget)
+			require.Equal(t, map[uint64]string{300: one.Hash(), 400: two.Hash()}[newest.Sequence()], newest.Hash())
+			w.removeSnapshot(400)
+		}
+		w.store.SetAbandonedAfter(0)
+		w.saveAt(400)
+		require.EqualValues(t, 400, w.newestView().Sequence())
+		w.requireValidSnapshots()
+		parts, err := w.stream().Info(t.Context(), jetstream.WithSubjectFilter("$O."+archive.Bucket+".C.>"))
+		require.NoError(t, err)
+		require.Len(t, parts.State.Subjects, len(w.list()), "the incomplete objects are removed")
+	})
 }
 
 // saveLimited saves over a limited connection, and returns the number of bytes

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -116,13 +117,15 @@ func (slowSealer) End(ctx context.Context, _ *view.View) error {
 }
 
 func TestLastSnapshotHasATimeOfItsOwn(t *testing.T) {
-	w := newTestArchive(t)
-	w.append(500)
-	seal := slowSealer{&recordingSealer{}}
-	k := w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: seal})
-	seal.await(t, 501)
-	k.stop()
-	require.EqualValues(t, 500, w.newestView().Sequence())
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchive(t)
+		w.append(500)
+		seal := slowSealer{&recordingSealer{}}
+		k := w.startKeeper(archive.KeeperOptions{Every: 1000, Sealer: seal})
+		seal.await(t, 501)
+		k.stop()
+		require.EqualValues(t, 500, w.newestView().Sequence())
+	})
 }
 
 func TestKeeperIsIdleWhileNotActive(t *testing.T) {
@@ -141,39 +144,43 @@ func TestKeeperIsIdleWhileNotActive(t *testing.T) {
 
 // For a short time two instances may be active. Both may store snapshots.
 func TestTwoActiveKeepers(t *testing.T) {
-	w := newTestArchive(t)
-	one, two := &recordingSealer{}, &recordingSealer{}
-	a := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: one})
-	b := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: two, Store: w.newStore(100 << 20)})
-	for range 10 {
-		w.append(700)
-	}
-	wait.Until(t, "both have all records", func() bool { return one.nextSequence() == 7001 && two.nextSequence() == 7001 })
-	a.stop()
-	b.stop()
-	w.requireValidSnapshots()
-	require.EqualValues(t, 7000, w.newestView().Sequence())
-	require.NotContains(t, w.logs.String(), "snapshot")
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchive(t)
+		one, two := &recordingSealer{}, &recordingSealer{}
+		a := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: one})
+		b := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: two, Store: w.newStore(100 << 20)})
+		for range 10 {
+			w.append(700)
+		}
+		wait.Until(t, "both have all records", func() bool { return one.nextSequence() == 7001 && two.nextSequence() == 7001 })
+		a.stop()
+		b.stop()
+		w.requireValidSnapshots()
+		require.EqualValues(t, 7000, w.newestView().Sequence())
+		require.NotContains(t, w.logs.String(), "snapshot")
+	})
 }
 
 // A lost store is created again, with snapshots of the whole journal.
 func TestLostStoreIsCreatedAgain(t *testing.T) {
-	w := newTestArchive(t)
-	w.append(1400)
-	w.saveAt(1400)
-	seal := &recordingSealer{}
-	w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal})
-	w.append(100)
-	seal.await(t, 1501)
-	require.NoError(t, w.log.JetStream().DeleteObjectStore(t.Context(), archive.Bucket))
-	require.Empty(t, w.list())
-	w.append(500)
-	wait.Until(t, "the store has a snapshot again", func() bool {
-		all := w.list()
-		return len(all) > 0 && all[0].Sequence < 1400
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchive(t)
+		w.append(1400)
+		w.saveAt(1400)
+		seal := &recordingSealer{}
+		w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal})
+		w.append(100)
+		seal.await(t, 1501)
+		require.NoError(t, w.log.JetStream().DeleteObjectStore(t.Context(), archive.Bucket))
+		require.Empty(t, w.list())
+		w.append(500)
+		wait.Until(t, "the store has a snapshot again", func() bool {
+			all := w.list()
+			return len(all) > 0 && all[0].Sequence < 1400
+		})
+		require.Contains(t, w.logs.String(), "the snapshot store was lost")
+		w.requireValidSnapshots()
 	})
-	require.Contains(t, w.logs.String(), "the snapshot store was lost")
-	w.requireValidSnapshots()
 }
 
 // failingJetStream has an object store that fails or hangs.
@@ -207,7 +214,7 @@ func TestFailingStore(t *testing.T) {
 			return s
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Run(t, name, func(t *testing.T) {
 			w := newTestArchive(t)
 			seal := &recordingSealer{}
 			w.append(3000)
@@ -225,16 +232,18 @@ func TestFailingStore(t *testing.T) {
 
 // At the end the keeper gives up a hanging store after the shutdown timeout.
 func TestHangingStore(t *testing.T) {
-	w := newTestArchive(t)
-	slow := &failingJetStream{JetStream: w.log.JetStream()}
-	store, err := archive.New(slow, archive.Options{Records: w.log, MaxBytes: 1 << 20, Logger: w.logger})
-	require.NoError(t, err)
-	seal := &recordingSealer{}
-	k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store})
-	w.append(1)
-	seal.await(t, 2)
-	slow.hang.Store(true)
-	w.append(999)
-	seal.await(t, 1001)
-	k.stop()
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchive(t)
+		slow := &failingJetStream{JetStream: w.log.JetStream()}
+		store, err := archive.New(slow, archive.Options{Records: w.log, MaxBytes: 1 << 20, Logger: w.logger})
+		require.NoError(t, err)
+		seal := &recordingSealer{}
+		k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store})
+		w.append(1)
+		seal.await(t, 2)
+		slow.hang.Store(true)
+		w.append(999)
+		seal.await(t, 1001)
+		k.stop()
+	})
 }

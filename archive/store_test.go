@@ -19,6 +19,7 @@ import (
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
 )
@@ -221,8 +222,7 @@ func TestLostRequestsAreRepeated(t *testing.T) {
 	w.append(20)
 	w.saveAt(10, 20)
 	for nth := int64(1); nth <= 12; nth++ {
-		t.Run(fmt.Sprint(nth), func(t *testing.T) {
-			t.Parallel()
+		virtual.Run(t, fmt.Sprint(nth), func(t *testing.T) {
 			js := natsenv.NewLossy(t, w.log.ClientURL())
 			s, err := archive.New(js, archive.Options{Records: w.log, MaxBytes: 100 << 20, Logger: w.logger})
 			require.NoError(t, err)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/journal"
@@ -56,7 +57,7 @@ func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient 
 	// With HTTP/2, the next request would use the same dead connection.
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
-	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second}
+	dialer := network.Via(&net.Dialer{Timeout: dialTimeout, KeepAlive: 15 * time.Second})
 
 	return &httpClient{
 		callTracker:   newCallTracker(ctx),

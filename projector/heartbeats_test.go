@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -73,7 +75,7 @@ func (w *cluster) start(name string, bucket projector.Heartbeats) *running {
 
 func (w *cluster) append(component string, data journal.Data) uint64 {
 	w.t.Helper()
-	acks, err := w.log.Append(w.t.Context(), event(fmt.Sprintf("%s-%d", data.Kind(), time.Now().UnixNano()), component, data))
+	acks, err := w.log.Append(w.t.Context(), event(uuid.NewString(), component, data))
 	require.NoError(w.t, err)
 	return acks[0].Sequence
 }
@@ -181,31 +183,33 @@ func (k *candidate) waitRenewals(t *testing.T, more int) {
 }
 
 func TestDeadLeaderIsReplaced(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	r := w.run("p1", w.bucket)
-	k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
-	r.waitLeader(t, "k1")
-	before, err := w.log.Last(t.Context())
-	require.NoError(t, err)
-	k1.waitRenewals(t, 9)
-	last, err := w.log.Last(t.Context())
-	require.NoError(t, err)
-	require.Equal(t, before, last, "heartbeats leave no records")
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", w.bucket)
+		k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		before, err := w.log.Last(t.Context())
+		require.NoError(t, err)
+		k1.waitRenewals(t, 9)
+		last, err := w.log.Last(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, before, last, "heartbeats leave no records")
 
-	k1.stopRenewing()
-	r.waitLeader(t, "k2")
-	sent, _ := k1.lastRenewal()
-	require.GreaterOrEqual(t, time.Since(sent), leaseDuration)
-	require.Less(t, time.Since(sent), leaseDuration+2*time.Second)
-	require.Equal(t, []string{"revoke", "grant"}, w.kinds(before+1))
-	require.Equal(t, "expired", w.records(before + 1)[0].Event.Data.(*journal.Revoke).Reason)
-	entry, err := w.bucket.Get(t.Context(), k1.key)
-	require.NoError(t, err)
-	require.NotZero(t, entry.Until)
-	require.Equal(t, policy.Duration(leaseDuration), entry.Lease)
+		k1.stopRenewing()
+		r.waitLeader(t, "k2")
+		sent, _ := k1.lastRenewal()
+		require.GreaterOrEqual(t, time.Since(sent), leaseDuration)
+		require.Less(t, time.Since(sent), leaseDuration+2*time.Second)
+		require.Equal(t, []string{"revoke", "grant"}, w.kinds(before+1))
+		require.Equal(t, "expired", w.records(before + 1)[0].Event.Data.(*journal.Revoke).Reason)
+		entry, err := w.bucket.Get(t.Context(), k1.key)
+		require.NoError(t, err)
+		require.NotZero(t, entry.Until)
+		require.Equal(t, policy.Duration(leaseDuration), entry.Lease)
 
-	k2.waitRenewals(t, 9)
-	r.waitLeader(t, "k2")
+		k2.waitRenewals(t, 9)
+		r.waitLeader(t, "k2")
+	})
 }
 
 // renewingBucket renews the heartbeat of the candidate before each tombstone,
@@ -228,113 +232,121 @@ func (b *renewingBucket) Expire(ctx context.Context, key alive.Key, tombstone al
 // TestRenewalBeforeTombstone has the candidate renew late, but before the
 // tombstone.
 func TestRenewalBeforeTombstone(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	k1 := alive.Key{Group: "g", Candidate: "k1"}
-	beat := alive.Heartbeat{Incarnation: "1", Lease: policy.Duration(leaseDuration)}
-	var left, revision uint64 = 2, 0
-	b := &renewingBucket{Bucket: w.bucket, refused: make(chan uint64, 10)}
-	var sent time.Time
-	b.renew = func() {
-		if left > 0 {
-			left--
-			sent = time.Now()
-			var err error
-			if revision, err = w.bucket.Renew(t.Context(), k1, beat, revision); err != nil {
-				t.Error(err)
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		k1 := alive.Key{Group: "g", Candidate: "k1"}
+		beat := alive.Heartbeat{Incarnation: "1", Lease: policy.Duration(leaseDuration)}
+		var left, revision uint64 = 2, 0
+		b := &renewingBucket{Bucket: w.bucket, refused: make(chan uint64, 10)}
+		var sent time.Time
+		b.renew = func() {
+			if left > 0 {
+				left--
+				sent = time.Now()
+				var err error
+				if revision, err = w.bucket.Renew(t.Context(), k1, beat, revision); err != nil {
+					t.Error(err)
+				}
 			}
 		}
-	}
-	r := w.run("p1", b)
-	w.append("", &journal.Join{Candidate: "k1", Incarnation: "1", Components: []string{"rest"}})
-	b.renew()
-	w.startCandidate("k2")
-	r.waitLeader(t, "k1")
-	wait.Receive(t, "a tombstone is refused", b.refused)
-	r.waitLeader(t, "k1")
-	r.waitLeader(t, "k2")
-	require.GreaterOrEqual(t, time.Since(sent), leaseDuration, "the renewal begins a full lease")
-	require.Empty(t, b.refused)
+		r := w.run("p1", b)
+		w.append("", &journal.Join{Candidate: "k1", Incarnation: "1", Components: []string{"rest"}})
+		b.renew()
+		w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		wait.Receive(t, "a tombstone is refused", b.refused)
+		r.waitLeader(t, "k1")
+		r.waitLeader(t, "k2")
+		require.GreaterOrEqual(t, time.Since(sent), leaseDuration, "the renewal begins a full lease")
+		require.Empty(t, b.refused)
+	})
 }
 
 func TestTakeoverWaitsForFullLease(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	first := w.run("p1", w.bucket)
-	k1 := w.startCandidate("k1")
-	w.startCandidate("k2")
-	first.waitLeader(t, "k1")
-	k1.stopRenewing()
-	first.end(t)
-	began := time.Now()
-	second := w.run("p2", w.bucket)
-	second.waitLeader(t, "k2")
-	require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		first := w.run("p1", w.bucket)
+		k1 := w.startCandidate("k1")
+		w.startCandidate("k2")
+		first.waitLeader(t, "k1")
+		k1.stopRenewing()
+		first.end(t)
+		began := time.Now()
+		second := w.run("p2", w.bucket)
+		second.waitLeader(t, "k2")
+		require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+	})
 }
 
 // The new instance must wait a full lease, but that is no time in which the holder worked (rule Downtime).
 func TestCrashWhileNoInstanceRuns(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	first := w.run("p1", w.bucket)
-	k1 := w.startCandidate("k1")
-	first.waitLeader(t, "k1")
-	var session string
-	first.Read(func(v *view.View) { session = v.Group("g").Components["rest"].Term.Session })
-	w.append("rest", &journal.Confirm{Candidate: "k1", Session: session, Address: "k1", Attempt: 1})
-	w.startCandidate("k2")
-	var saved observer.Position
-	wait.For{Every: 50 * time.Millisecond}.Until(t, "a position is saved", func() bool {
-		saved, _ = observer.NewPositions(w.log.JetStream(), 1).Load(t.Context(), "heartbeats")
-		return !saved.At.IsZero()
-	})
-	first.end(t)
-	k1.waitRenewals(t, 4)
-	k1.stopRenewing()
-	stopped := time.Now()
-	require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive")) // as with its servers
-
-	other := w.log.NewLease(5 * time.Second)
-	_, err := other.Acquire(t.Context())
-	require.NoError(t, err)
-	second := w.start("p2", w.bucket)
-	wait.Until(t, "the standby does not know the leader", func() (isUnknown bool) {
-		second.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
-			if g := v.Group("g"); g != nil && g.Components["rest"] != nil && g.Components["rest"].Term != nil {
-				isUnknown = !live.UnprovenSince(g, g.Components["rest"].Term, time.Now()).IsZero()
-			}
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		first := w.run("p1", w.bucket)
+		k1 := w.startCandidate("k1")
+		first.waitLeader(t, "k1")
+		var session string
+		first.Read(func(v *view.View) { session = v.Group("g").Components["rest"].Term.Session })
+		w.append("rest", &journal.Confirm{Candidate: "k1", Session: session, Address: "k1", Attempt: 1})
+		w.startCandidate("k2")
+		var saved observer.Position
+		wait.For{Every: 50 * time.Millisecond}.Until(t, "a position is saved", func() bool {
+			saved, _ = observer.NewPositions(w.log.JetStream(), 1).Load(t.Context(), "heartbeats")
+			return !saved.At.IsZero()
 		})
-		return isUnknown
-	})
-	require.Positive(t, second.LeaseUsed("g", "rest"))
-	w.append("", &journal.Join{Candidate: "k3", Incarnation: "1", Components: []string{"other"}}) // sets its clock
-	second.waitUntil(t, "k3 has joined", func(v *view.View) bool { return v.Group("g").Candidates["k3"] != nil })
-	sinceStop := time.Since(stopped)
-	require.Greater(t, second.LeaseUsed("g", "rest"), float64(sinceStop+leaseDuration/4)/float64(leaseDuration), "it counts from the saved time")
-	require.NoError(t, other.Release(t.Context()))
-	second.waitLeader(t, "k2")
-	second.Read(func(v *view.View) {
-		c := v.Group("g").Components["rest"]
-		require.WithinRange(t, c.LeaderlessSince, saved.At, stopped)
-		require.True(t, c.Vacancy().StoppedBy.After(stopped))
-		require.Empty(t, c.Vacancy().End)
+		first.end(t)
+		k1.waitRenewals(t, 4)
+		k1.stopRenewing()
+		stopped := time.Now()
+		require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive")) // as with its servers
+
+		other := w.log.NewLease(5 * time.Second)
+		_, err := other.Acquire(t.Context())
+		require.NoError(t, err)
+		second := w.start("p2", w.bucket)
+		wait.Until(t, "the standby does not know the leader", func() (isUnknown bool) {
+			second.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
+				if g := v.Group("g"); g != nil && g.Components["rest"] != nil && g.Components["rest"].Term != nil {
+					isUnknown = !live.UnprovenSince(g, g.Components["rest"].Term, time.Now()).IsZero()
+				}
+			})
+			return isUnknown
+		})
+		require.Positive(t, second.LeaseUsed("g", "rest"))
+		w.append("", &journal.Join{Candidate: "k3", Incarnation: "1", Components: []string{"other"}}) // sets its clock
+		second.waitUntil(t, "k3 has joined", func(v *view.View) bool { return v.Group("g").Candidates["k3"] != nil })
+		sinceStop := time.Since(stopped)
+		require.Greater(t, second.LeaseUsed("g", "rest"), float64(sinceStop+leaseDuration/4)/float64(leaseDuration), "it counts from the saved time")
+		require.NoError(t, other.Release(t.Context()))
+		second.waitLeader(t, "k2")
+		second.Read(func(v *view.View) {
+			c := v.Group("g").Components["rest"]
+			require.WithinRange(t, c.LeaderlessSince, saved.At, stopped)
+			require.True(t, c.Vacancy().StoppedBy.After(stopped))
+			require.Empty(t, c.Vacancy().End)
+		})
 	})
 }
 
 func TestLostBucketExpiresNoLease(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	r := w.run("p1", w.bucket)
-	k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
-	r.waitLeader(t, "k1")
-	before, err := w.log.Last(t.Context())
-	require.NoError(t, err)
-	require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive"))
-	k1.waitRenewals(t, 12)
-	require.Empty(t, w.kinds(before+1), "a candidate that creates its key again keeps its term")
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", w.bucket)
+		k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		before, err := w.log.Last(t.Context())
+		require.NoError(t, err)
+		require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive"))
+		k1.waitRenewals(t, 12)
+		require.Empty(t, w.kinds(before+1), "a candidate that creates its key again keeps its term")
 
-	require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive"))
-	k1.stopRenewing()
-	began := time.Now()
-	k2.waitRenewals(t, 2)
-	r.waitLeader(t, "k2")
-	require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+		require.NoError(t, w.log.JetStream().DeleteStream(t.Context(), "KV_alive"))
+		k1.stopRenewing()
+		began := time.Now()
+		k2.waitRenewals(t, 2)
+		r.waitLeader(t, "k2")
+		require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+	})
 }
 
 // failingBucket fails to write the first tombstones.
@@ -356,28 +368,32 @@ func (b *failingBucket) Expire(ctx context.Context, key alive.Key, tombstone ali
 }
 
 func TestTombstoneIsRetried(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	r := w.run("p1", &failingBucket{Bucket: w.bucket})
-	k1 := w.startCandidate("k1")
-	w.startCandidate("k2")
-	r.waitLeader(t, "k1")
-	k1.stopRenewing()
-	r.waitLeader(t, "k2")
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", &failingBucket{Bucket: w.bucket})
+		k1 := w.startCandidate("k1")
+		w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		k1.stopRenewing()
+		r.waitLeader(t, "k2")
+	})
 }
 
 func TestSilentCandidateIsStale(t *testing.T) {
-	w := newCluster(t, policy.External)
-	r := w.run("p1", w.bucket)
-	k1 := w.startCandidate("k1")
-	reported := w.append("", &journal.Health{Candidate: "k1", Incarnation: "1", Check: "disk", Status: "pass", Run: 1})
-	require.NoError(t, r.Wait(t.Context(), reported))
-	k1.waitRenewals(t, 9)
-	require.Empty(t, w.kinds(reported+1))
-	k1.stopRenewing()
-	r.waitUntil(t, "k1 is silent", func(v *view.View) bool { return v.Group("g").Candidates["k1"].Silent != nil })
-	require.Equal(t, "stale", w.kinds(reported + 1)[0])
-	sent, _ := k1.lastRenewal()
-	require.GreaterOrEqual(t, time.Since(sent), leaseDuration)
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.External)
+		r := w.run("p1", w.bucket)
+		k1 := w.startCandidate("k1")
+		reported := w.append("", &journal.Health{Candidate: "k1", Incarnation: "1", Check: "disk", Status: "pass", Run: 1})
+		require.NoError(t, r.Wait(t.Context(), reported))
+		k1.waitRenewals(t, 9)
+		require.Empty(t, w.kinds(reported+1))
+		k1.stopRenewing()
+		r.waitUntil(t, "k1 is silent", func(v *view.View) bool { return v.Group("g").Candidates["k1"].Silent != nil })
+		require.Equal(t, "stale", w.kinds(reported + 1)[0])
+		sent, _ := k1.lastRenewal()
+		require.GreaterOrEqual(t, time.Since(sent), leaseDuration)
+	})
 }
 
 // manualBucket lets the test call the listener. It can write no tombstone.
@@ -417,52 +433,56 @@ func (b *manualBucket) countExpiries(during time.Duration) (n int) {
 // TestNoTombstoneWhileWatchIsLost loses the watch before a lease expires, and
 // then again while a tombstone is being written.
 func TestNoTombstoneWhileWatchIsLost(t *testing.T) {
-	w := newCluster(t, policy.Managed)
-	b := &manualBucket{listeners: make(chan alive.Listener, 1), expiries: make(chan struct{})}
-	r := w.run("p1", b)
-	w.append("", &journal.Join{Candidate: "k1", Incarnation: "1", Components: []string{"rest"}})
-	r.waitLeader(t, "k1")
-	to := <-b.listeners
-	to.Began()
-	to.Lost()
-	require.Zero(t, b.countExpiries(leaseDuration*3/2))
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		b := &manualBucket{listeners: make(chan alive.Listener, 1), expiries: make(chan struct{})}
+		r := w.run("p1", b)
+		w.append("", &journal.Join{Candidate: "k1", Incarnation: "1", Components: []string{"rest"}})
+		r.waitLeader(t, "k1")
+		to := <-b.listeners
+		to.Began()
+		to.Lost()
+		require.Zero(t, b.countExpiries(leaseDuration*3/2))
 
-	began := time.Now()
-	to.Began()
-	wait.Receive(t, "a tombstone is attempted", b.expiries)
-	require.GreaterOrEqual(t, time.Since(began), leaseDuration)
-	wait.Receive(t, "a tombstone is attempted", b.expiries)
-	to.Lost()
-	require.LessOrEqual(t, b.countExpiries(leaseDuration*3/4), 1, "one attempt may have been under way")
+		began := time.Now()
+		to.Began()
+		wait.Receive(t, "a tombstone is attempted", b.expiries)
+		require.GreaterOrEqual(t, time.Since(began), leaseDuration)
+		wait.Receive(t, "a tombstone is attempted", b.expiries)
+		to.Lost()
+		require.LessOrEqual(t, b.countExpiries(leaseDuration*3/4), 1, "one attempt may have been under way")
+	})
 }
 
 // See rule Downtime.
 func TestKilledReporterEndsAtItsLastHeartbeat(t *testing.T) {
-	w := newCluster(t, policy.External)
-	p := w.run("p", w.bucket)
-	running, killed := w.startCandidate("a"), w.startCandidate("b")
-	w.append("rest", &journal.Grant{Candidate: "a", Session: "1"})
-	w.append("rest", &journal.Grant{Candidate: "b", Session: "2", Follows: "1"})
-	w.append("observed", &journal.Grant{Candidate: "b", Session: "2"})
-	killed.waitRenewals(t, 5)
-	killed.stopRenewing()
-	running.waitRenewals(t, 3)
-	w.append("observed", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
-	lock := event("lock", "observed", &journal.Watch{Target: "kubernetes"})
-	lock.Source = "observer/kubernetes"
-	_, err := w.log.Append(t.Context(), lock)
-	require.NoError(t, err)
-	running.waitRenewals(t, 2)
-	w.append("rest", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.External)
+		p := w.run("p", w.bucket)
+		running, killed := w.startCandidate("a"), w.startCandidate("b")
+		w.append("rest", &journal.Grant{Candidate: "a", Session: "1"})
+		w.append("rest", &journal.Grant{Candidate: "b", Session: "2", Follows: "1"})
+		w.append("observed", &journal.Grant{Candidate: "b", Session: "2"})
+		killed.waitRenewals(t, 5)
+		killed.stopRenewing()
+		running.waitRenewals(t, 3)
+		w.append("observed", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
+		lock := event("lock", "observed", &journal.Watch{Target: "kubernetes"})
+		lock.Source = "observer/kubernetes"
+		_, err := w.log.Append(t.Context(), lock)
+		require.NoError(t, err)
+		running.waitRenewals(t, 2)
+		w.append("rest", &journal.Grant{Candidate: "a", Session: "3", Follows: "2"})
 
-	var terms []view.Session
-	p.waitUntil(t, "a gap follows the second term", func(v *view.View) bool {
-		terms, _ = v.Group("g").Components["rest"].TermHistory()
-		return len(terms) == 3 && terms[1].Period().Until.Before(terms[0].Period().Since)
+		var terms []view.Session
+		p.waitUntil(t, "a gap follows the second term", func(v *view.View) bool {
+			terms, _ = v.Group("g").Components["rest"].TermHistory()
+			return len(terms) == 3 && terms[1].Period().Until.Before(terms[0].Period().Since)
+		})
+		last, _ := killed.lastRenewal()
+		require.WithinDuration(t, last, terms[1].Period().Until, time.Second)
+		require.Equal(t, terms[1].Period().Since, terms[2].Period().Until, "a holder that runs was only overtaken")
+		p.Read(func(v *view.View) { terms, _ = v.Group("g").Components["observed"].TermHistory() })
+		require.Equal(t, terms[0].Period().Since, terms[1].Period().Until, "an observer dates that end")
 	})
-	last, _ := killed.lastRenewal()
-	require.WithinDuration(t, last, terms[1].Period().Until, time.Second)
-	require.Equal(t, terms[1].Period().Since, terms[2].Period().Until, "a holder that runs was only overtaken")
-	p.Read(func(v *view.View) { terms, _ = v.Group("g").Components["observed"].TermHistory() })
-	require.Equal(t, terms[0].Period().Since, terms[1].Period().Until, "an observer dates that end")
 }

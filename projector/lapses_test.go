@@ -8,6 +8,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -32,26 +33,28 @@ func (r *running) waitDownSince(t *testing.T, latest time.Time) {
 
 // This checks rule Lapse.
 func TestLapseWithoutAStandbyIsRecorded(t *testing.T) {
-	t.Parallel()
-	w := newCluster(t, policy.Managed)
-	r := w.run("p1", w.bucket)
-	k, _ := leadAlone(t, w, r)
-	k.stopRenewing()
-	r.waitDownSince(t, time.Now().Add(leaseDuration/2))
-	require.Contains(t, w.kinds(1), "watch")
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", w.bucket)
+		k, _ := leadAlone(t, w, r)
+		k.stopRenewing()
+		r.waitDownSince(t, time.Now().Add(leaseDuration/2))
+		require.Contains(t, w.kinds(1), "watch")
+	})
 }
 
 func TestTermEndsWithItsLeaseThoughItsReleaseIsLate(t *testing.T) {
-	t.Parallel()
-	w := newCluster(t, policy.Managed)
-	r := w.run("p1", w.bucket)
-	k, session := leadAlone(t, w, r)
-	r.end(t)
-	k.stopRenewing()
-	stopped := time.Now()
-	sleep.For(t.Context(), observer.SaveInterval+2*leaseDuration) // the length of the outage
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", w.bucket)
+		k, session := leadAlone(t, w, r)
+		r.end(t)
+		k.stopRenewing()
+		stopped := time.Now()
+		sleep.For(t.Context(), observer.SaveInterval+2*leaseDuration) // the length of the outage
 
-	r = w.run("p2", w.bucket)
-	w.append("rest", &journal.Release{Session: session, Reason: "lost"})
-	r.waitDownSince(t, stopped)
+		r = w.run("p2", w.bucket)
+		w.append("rest", &journal.Release{Session: session, Reason: "lost"})
+		r.waitDownSince(t, stopped)
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
@@ -95,20 +96,24 @@ func TestReconnectGetsNoOlderStanding(t *testing.T) {
 }
 
 func TestReconnectBeyondTheJournal(t *testing.T) {
-	h := start(t, options{catchUpTimeout: 50 * time.Millisecond})
-	a := h.do("GET", jm1+"/watch", "", "", "Last-Event-ID", "1000000")
-	require.Equal(t, http.StatusServiceUnavailable, a.status)
-	require.Contains(t, problemOf(t, a).Detail, "the journal was reset or restored")
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{catchUpTimeout: 50 * time.Millisecond})
+		a := h.do("GET", jm1+"/watch", "", "", "Last-Event-ID", "1000000")
+		require.Equal(t, http.StatusServiceUnavailable, a.status)
+		require.Contains(t, problemOf(t, a).Detail, "the journal was reset or restored")
+	})
 }
 
 // An instance that can't reach the journal sends no standing, so that clients
 // connect to another one.
 func TestNoStandingWithoutTheJournal(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
-		return server.JournalSize{}, errors.New("no servers")
-	}})
-	h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
-	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", jm1+"/watch", "", "").status)
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{}, errors.New("no servers")
+		}})
+		h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
+		require.Equal(t, http.StatusServiceUnavailable, h.do("GET", jm1+"/watch", "", "").status)
+	})
 }
 
 // Several changes may arrive as one event, but the last event has the final
@@ -147,36 +152,40 @@ func TestInvalidCandidateNames(t *testing.T) {
 // If a leader is gone and has no successor, its term stays open, but the API no
 // longer shows it as the leader.
 func TestExpiredLeaseIsNoLeader(t *testing.T) {
-	h := startWithShortLease(t)
-	h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
-	session := ""
-	h.until("a term has begun", func() bool {
-		h.projector.Read(func(v *view.View) {
-			if c := v.Group("g").Components["web"]; c != nil && c.Term != nil {
-				session = c.Term.Session
-			}
+	virtual.Test(t, func(t *testing.T) {
+		h := startWithShortLease(t)
+		h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
+		session := ""
+		h.until("a term has begun", func() bool {
+			h.projector.Read(func(v *view.View) {
+				if c := v.Group("g").Components["web"]; c != nil && c.Term != nil {
+					session = c.Term.Session
+				}
+			})
+			return session != ""
 		})
-		return session != ""
+		h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
+		h.until("the term has lapsed", func() bool {
+			answer := h.do("GET", "/v1/groups/g/components/web/leader", "", "")
+			return answer.status == 503 && strings.Contains(answer.body, `"state":"lapsed"`)
+		})
+		require.Contains(t, h.do("GET", "/v1/groups", "", "").body, `"lapsed":true`, "the list of groups agrees")
 	})
-	h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
-	h.until("the term has lapsed", func() bool {
-		answer := h.do("GET", "/v1/groups/g/components/web/leader", "", "")
-		return answer.status == 503 && strings.Contains(answer.body, `"state":"lapsed"`)
-	})
-	require.Contains(t, h.do("GET", "/v1/groups", "", "").body, `"lapsed":true`, "the list of groups agrees")
 }
 
 // Only a record that is younger than the client's state shows a restore.
 func TestLagIsNoRestore(t *testing.T) {
-	h := start(t, options{catchUpTimeout: 50 * time.Millisecond})
-	h.appendAll(grantS1)
-	for _, c := range []struct{ sequence, time, code string }{
-		{"999", "2100-01-01T00:00:00Z", "behind"},
-		{"999", "2000-01-01T00:00:00Z", "restored"},
-		{"1", "2000-01-01T00:00:00Z", "restored"},
-		{"1", "yesterday", "bad-query"},
-	} {
-		a := h.do("GET", "/v1/groups/flink/candidates/jm-1/watch", "", "", "Last-Event-ID", c.sequence, "Last-Event-Time", c.time)
-		require.Equal(t, "urn:journald:problem:"+c.code, problemOf(t, a).Type)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{catchUpTimeout: 50 * time.Millisecond})
+		h.appendAll(grantS1)
+		for _, c := range []struct{ sequence, time, code string }{
+			{"999", "2100-01-01T00:00:00Z", "behind"},
+			{"999", "2000-01-01T00:00:00Z", "restored"},
+			{"1", "2000-01-01T00:00:00Z", "restored"},
+			{"1", "yesterday", "bad-query"},
+		} {
+			a := h.do("GET", "/v1/groups/flink/candidates/jm-1/watch", "", "", "Last-Event-ID", c.sequence, "Last-Event-Time", c.time)
+			require.Equal(t, "urn:journald:problem:"+c.code, problemOf(t, a).Type)
+		}
+	})
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 // pipeListener accepts one connection in memory, on which a write lasts until
@@ -48,32 +50,34 @@ func (c *closeSignal) Close() error {
 
 // A client that does not read the stream of records is disconnected.
 func TestStalledWatcherIsDropped(t *testing.T) {
-	h := start(t, options{streamWriteTimeout: 10 * time.Millisecond})
-	near, far := net.Pipe()
-	conn := &closeSignal{Conn: near, closed: make(chan struct{})}
-	l := &pipeListener{conn, make(chan net.Conn, 1)}
-	l.conns <- conn
-	hs := &http.Server{Handler: h.handler, ReadHeaderTimeout: time.Minute}
-	served := make(chan error, 1)
-	go func() { served <- hs.Serve(l) }()
-	_, err := io.WriteString(far, "GET /v1/watch HTTP/1.1\r\nHost: x\r\n\r\n")
-	require.NoError(t, err)
-	<-conn.closed // nothing is read
-	require.NoError(t, hs.Close())
-	require.ErrorIs(t, <-served, http.ErrServerClosed)
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{streamWriteTimeout: 10 * time.Millisecond})
+		near, far := net.Pipe()
+		conn := &closeSignal{Conn: near, closed: make(chan struct{})}
+		l := &pipeListener{conn, make(chan net.Conn, 1)}
+		l.conns <- conn
+		hs := &http.Server{Handler: h.handler, ReadHeaderTimeout: time.Minute}
+		served := make(chan error, 1)
+		go func() { served <- hs.Serve(l) }()
+		_, err := io.WriteString(far, "GET /v1/watch HTTP/1.1\r\nHost: x\r\n\r\n")
+		require.NoError(t, err)
+		<-conn.closed // nothing is read
+		require.NoError(t, hs.Close())
+		require.ErrorIs(t, <-served, http.ErrServerClosed)
+	})
 }
 
 // The server stops although a client has stopped reading, so that a write
 // blocks.
 func TestShutdownWithStalledClient(t *testing.T) {
 	for name, path := range map[string]string{"export": "/v1/export", "watch": "/v1/watch?from=seq:1"} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Run(t, name, func(t *testing.T) {
 			near, far := net.Pipe()
 			l := &pipeListener{near, make(chan net.Conn, 1)}
 			l.conns <- near
 			var hs *http.Server
 			served := make(chan error, 1)
-			t.Run("serving", func(t *testing.T) {
+			virtual.Run(t, "serving", func(t *testing.T) {
 				h := start(t, options{})
 				h.fill()
 				hs = &http.Server{Handler: h.handler, ReadHeaderTimeout: time.Minute}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -78,56 +79,60 @@ func row(t *testing.T, rows []api.DiffRow, target string) api.DiffRow {
 }
 
 func TestDiff(t *testing.T) {
-	h, sequence := startWithLeader(t, options{})
-	h.target.Change(func(s *sim.State) { s.Holder = "h" })
-	rows := h.diff("")
-	require.Len(t, rows, 2)
-	one := &journal.LeaderInfo{Session: "S1", Candidate: "jm-1", Address: "http://jm-1:8081"}
-	for i, target := range []string{"cm", "kv"} {
-		require.Equal(t, target, rows[i].Target)
-		require.Equal(t, compare.Same, rows[i].State, rows[i])
-		require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, rows[i].Expected)
-		require.Equal(t, one, rows[i].Actual.Leader)
-		require.Equal(t, sequence, rows[i].Actual.Sequence)
-		require.NotZero(t, rows[i].Actual.Revision)
-	}
-	require.Equal(t, "h", rows[0].Actual.Holder)
-	require.Equal(t, view.InSync, rows[0].Push.State)
+	virtual.Test(t, func(t *testing.T) {
+		h, sequence := startWithLeader(t, options{})
+		h.target.Change(func(s *sim.State) { s.Holder = "h" })
+		rows := h.diff("")
+		require.Len(t, rows, 2)
+		one := &journal.LeaderInfo{Session: "S1", Candidate: "jm-1", Address: "http://jm-1:8081"}
+		for i, target := range []string{"cm", "kv"} {
+			require.Equal(t, target, rows[i].Target)
+			require.Equal(t, compare.Same, rows[i].State, rows[i])
+			require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, rows[i].Expected)
+			require.Equal(t, one, rows[i].Actual.Leader)
+			require.Equal(t, sequence, rows[i].Actual.Sequence)
+			require.NotZero(t, rows[i].Actual.Revision)
+		}
+		require.Equal(t, "h", rows[0].Actual.Holder)
+		require.Equal(t, view.InSync, rows[0].Push.State)
 
-	other := &journal.LeaderInfo{Session: "S9", Address: "http://jm-9:8081"}
-	for _, c := range []struct {
-		sequence uint64
-		leader   *journal.LeaderInfo
-		reason   string
-	}{
-		{sequence, other, compare.OtherLeader},
-		{sequence, nil, compare.Missing},
-		{sequence - 1, one, compare.LowerSequence},
-		{1 << 40, one, compare.Ahead},
-	} {
-		h.overwrite(c.sequence, c.leader)
-		got := row(t, h.diff(""), "cm")
-		require.Equal(t, compare.Differs, got.State)
-		require.Equal(t, c.reason, got.Reason)
-		require.Equal(t, c.leader, got.Actual.Leader)
-		require.Equal(t, c.sequence, got.Actual.Sequence)
-		require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, got.Expected)
-	}
-	require.Equal(t, compare.Same, row(t, h.diff(""), "kv").State)
+		other := &journal.LeaderInfo{Session: "S9", Address: "http://jm-9:8081"}
+		for _, c := range []struct {
+			sequence uint64
+			leader   *journal.LeaderInfo
+			reason   string
+		}{
+			{sequence, other, compare.OtherLeader},
+			{sequence, nil, compare.Missing},
+			{sequence - 1, one, compare.LowerSequence},
+			{1 << 40, one, compare.Ahead},
+		} {
+			h.overwrite(c.sequence, c.leader)
+			got := row(t, h.diff(""), "cm")
+			require.Equal(t, compare.Differs, got.State)
+			require.Equal(t, c.reason, got.Reason)
+			require.Equal(t, c.leader, got.Actual.Leader)
+			require.Equal(t, c.sequence, got.Actual.Sequence)
+			require.Equal(t, &api.TargetContent{Sequence: sequence, Leader: one}, got.Expected)
+		}
+		require.Equal(t, compare.Same, row(t, h.diff(""), "kv").State)
+	})
 }
 
 func TestDiffOfBuiltInBucket(t *testing.T) {
-	h, sequence := startWithLeader(t, options{})
-	require.Equal(t, compare.Same, row(t, h.diff(""), "kv").State, "a write is complete")
-	bucket, err := h.log.JetStream().KeyValue(t.Context(), "leaders")
-	require.NoError(t, err)
-	_, err = bucket.PutString(t.Context(), "flink.rest", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":null}`)
-	require.NoError(t, err)
-	got := row(t, h.diff(""), "kv")
-	require.Equal(t, compare.Missing, got.Reason)
-	require.Equal(t, sequence, got.Expected.Sequence)
-	require.Equal(t, "nats/kv", got.Kind)
-	require.Equal(t, compare.Same, row(t, h.diff(""), "cm").State)
+	virtual.Test(t, func(t *testing.T) {
+		h, sequence := startWithLeader(t, options{})
+		require.Equal(t, compare.Same, row(t, h.diff(""), "kv").State, "a write is complete")
+		bucket, err := h.log.JetStream().KeyValue(t.Context(), "leaders")
+		require.NoError(t, err)
+		_, err = bucket.PutString(t.Context(), "flink.rest", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":null}`)
+		require.NoError(t, err)
+		got := row(t, h.diff(""), "kv")
+		require.Equal(t, compare.Missing, got.Reason)
+		require.Equal(t, sequence, got.Expected.Sequence)
+		require.Equal(t, "nats/kv", got.Kind)
+		require.Equal(t, compare.Same, row(t, h.diff(""), "cm").State)
+	})
 }
 
 func TestDiffScope(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -378,17 +379,19 @@ func TestRequireApplied(t *testing.T) {
 
 // A stale view may lack the earlier attempt of a join.
 func TestJoinWaitsForAStaleView(t *testing.T) {
-	lag := new(sync.Mutex)
-	h := start(t, options{lag: lag, appendTimeout: time.Second, size: func(context.Context) (server.JournalSize, error) {
-		return server.JournalSize{}, errors.New("no servers")
-	}})
-	h.until("the view is stale", func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
-	const join = `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`
+	virtual.Test(t, func(t *testing.T) {
+		lag := new(sync.Mutex)
+		h := start(t, options{lag: lag, appendTimeout: time.Second, size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{}, errors.New("no servers")
+		}})
+		h.until("the view is stale", func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
+		const join = `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`
 
-	lag.Lock()
-	h.until("the grant is stored", func() bool { return h.post(grantS1).status == http.StatusCreated })
-	status := h.post(join).status
-	lag.Unlock()
-	require.Equal(t, http.StatusServiceUnavailable, status)
-	h.until("the join is stored", func() bool { return h.post(join).status == http.StatusCreated })
+		lag.Lock()
+		h.until("the grant is stored", func() bool { return h.post(grantS1).status == http.StatusCreated })
+		status := h.post(join).status
+		lag.Unlock()
+		require.Equal(t, http.StatusServiceUnavailable, status)
+		h.until("the join is stored", func() bool { return h.post(join).status == http.StatusCreated })
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -167,21 +168,23 @@ func TestShutdownEndsStreams(t *testing.T) {
 
 // A stream and a waiting request may take longer than the write timeout.
 func TestLongAnswersOutliveTheWriteTimeout(t *testing.T) {
-	const writing = 100 * time.Millisecond
-	h := start(t, options{writeTimeout: writing, settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
-		"flink": {Policy: policy.Default(), Targets: []journal.Target{{Name: "cm", Kind: "memory"}}},
-	}}})
-	r := h.watch("/v1/watch?group=flink&kind=confirm", "")
-	h.appendAll(grantS1)
-	began := time.Now()
-	a := h.do("POST", "/v1/events?wait=published&timeout=400ms", "", confirmS1)
-	require.Equal(t, http.StatusGatewayTimeout, a.status, "nothing is published, and the wait was not cut short: "+a.body)
-	require.Greater(t, time.Since(began), 3*writing)
-	_, record := r.next()
-	require.Equal(t, "confirm", record.Kind)
-	h.appendAll(strings.Replace(confirmS1, `"attempt":1`, `"attempt":2`, 1))
-	_, record = r.next()
-	require.Equal(t, view.Duplicate, record.Verdict)
+	virtual.Test(t, func(t *testing.T) {
+		const writing = 100 * time.Millisecond
+		h := start(t, options{writeTimeout: writing, settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
+			"flink": {Policy: policy.Default(), Targets: []journal.Target{{Name: "cm", Kind: "memory"}}},
+		}}})
+		r := h.watch("/v1/watch?group=flink&kind=confirm", "")
+		h.appendAll(grantS1)
+		began := time.Now()
+		a := h.do("POST", "/v1/events?wait=published&timeout=400ms", "", confirmS1)
+		require.Equal(t, http.StatusGatewayTimeout, a.status, "nothing is published, and the wait was not cut short: "+a.body)
+		require.Greater(t, time.Since(began), 3*writing)
+		_, record := r.next()
+		require.Equal(t, "confirm", record.Kind)
+		h.appendAll(strings.Replace(confirmS1, `"attempt":1`, `"attempt":2`, 1))
+		_, record = r.next()
+		require.Equal(t, view.Duplicate, record.Verdict)
+	})
 }
 
 func TestAListAfterTheStartOfAWatchMissesNothing(t *testing.T) {

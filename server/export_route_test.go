@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -165,16 +166,18 @@ func TestShutdownInterruptsExports(t *testing.T) {
 // A slow client gets the whole export, even if it takes longer than the write
 // timeout.
 func TestSlowExportOutlivesTheWriteTimeout(t *testing.T) {
-	const writing = 50 * time.Millisecond
-	h := start(t, options{writeTimeout: writing, settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
-		"flink": {Policy: policy.Default(), Targets: []journal.Target{{Name: "cm", Kind: "memory"}}},
-	}}})
-	h.fill()
-	h.appendAll(grantS1)
-	response := h.startExport(t.Context()) //nolint:bodyclose // closed at the end of the test
-	a := h.do("POST", "/v1/events?wait=published&timeout=300ms", "", confirmS1)
-	require.Equal(t, http.StatusGatewayTimeout, a.status, "that long the export is not read: "+a.body)
-	text, err := io.ReadAll(response.Body)
-	require.NoError(t, err)
-	require.Contains(t, string(text[len(text)-1000:]), `{"end":`)
+	virtual.Test(t, func(t *testing.T) {
+		const writing = 50 * time.Millisecond
+		h := start(t, options{writeTimeout: writing, settings: projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{
+			"flink": {Policy: policy.Default(), Targets: []journal.Target{{Name: "cm", Kind: "memory"}}},
+		}}})
+		h.fill()
+		h.appendAll(grantS1)
+		response := h.startExport(t.Context()) //nolint:bodyclose // closed at the end of the test
+		a := h.do("POST", "/v1/events?wait=published&timeout=300ms", "", confirmS1)
+		require.Equal(t, http.StatusGatewayTimeout, a.status, "that long the export is not read: "+a.body)
+		text, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		require.Contains(t, string(text[len(text)-1000:]), `{"end":`)
+	})
 }

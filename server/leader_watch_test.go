@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/server"
 )
 
@@ -64,26 +65,30 @@ func TestWatchLeader(t *testing.T) {
 
 // No record follows the expiry of a lease, but the stream reports it.
 func TestWatchLeaderReportsExpiredLease(t *testing.T) {
-	h := startWithShortLease(t)
-	r := h.watchStanding("/v1/groups/g/components/web/leader", "")
-	require.Equal(t, "vacant", r.leader().State)
-	h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
-	session := r.leader().Session
-	h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
-	require.Equal(t, "confirmed", r.leader().State)
-	require.Equal(t, "lapsed", r.leader().State)
+	virtual.Test(t, func(t *testing.T) {
+		h := startWithShortLease(t)
+		r := h.watchStanding("/v1/groups/g/components/web/leader", "")
+		require.Equal(t, "vacant", r.leader().State)
+		h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
+		session := r.leader().Session
+		h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
+		require.Equal(t, "confirmed", r.leader().State)
+		require.Equal(t, "lapsed", r.leader().State)
+	})
 }
 
 func TestWatchLeaderWithoutTheJournal(t *testing.T) {
-	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
-		return server.JournalSize{}, errors.New("no servers")
-	}})
-	h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
-	require.Equal(t, http.StatusServiceUnavailable, h.do("GET", restLeader+"/watch", "", "").status)
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{}, errors.New("no servers")
+		}})
+		h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
+		require.Equal(t, http.StatusServiceUnavailable, h.do("GET", restLeader+"/watch", "", "").status)
 
-	a := h.do("PUT", "/v1/groups/flink/candidates/jm-1/alive?standing=true", "", `{"incarnation":"1"}`)
-	require.Equal(t, http.StatusOK, a.status, "the candidate has a heartbeat")
-	require.NotContains(t, a.body, "standing")
+		a := h.do("PUT", "/v1/groups/flink/candidates/jm-1/alive?standing=true", "", `{"incarnation":"1"}`)
+		require.Equal(t, http.StatusOK, a.status, "the candidate has a heartbeat")
+		require.NotContains(t, a.body, "standing")
+	})
 }
 
 func TestWatchLeaderOfInvalidComponent(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/server"
@@ -72,22 +73,24 @@ func TestTransferInNearlyFullJournal(t *testing.T) {
 // The order to transfer leadership to a candidate without heartbeats is
 // refused, also with force.
 func TestTransferToCandidateWithoutHeartbeat(t *testing.T) {
-	h := startWithShortLease(t)
-	stop := h.lead("a")
-	defer stop()
-	h.until("there is a leader", func() bool { return h.do("GET", "/v1/groups/g/components/web/leader", "", "").status == 200 })
-	h.appendAll(`{"kind":"join","group":"g","candidate":"b","incarnation":"1","components":["web"]}`,
-		`{"kind":"health","group":"g","candidate":"b","incarnation":"1","check":"up","status":"pass","run":1}`)
-	path := "/v1/groups/g/components/web/transfer"
-	h.until("the refusal names the heartbeats", func() bool {
-		return strings.Contains(h.order(path+"?dryRun=true", `{"to":"b",`+byAlice+`}`).body, "sends heartbeats")
+	virtual.Test(t, func(t *testing.T) {
+		h := startWithShortLease(t)
+		stop := h.lead("a")
+		defer stop()
+		h.until("there is a leader", func() bool { return h.do("GET", "/v1/groups/g/components/web/leader", "", "").status == 200 })
+		h.appendAll(`{"kind":"join","group":"g","candidate":"b","incarnation":"1","components":["web"]}`,
+			`{"kind":"health","group":"g","candidate":"b","incarnation":"1","check":"up","status":"pass","run":1}`)
+		path := "/v1/groups/g/components/web/transfer"
+		h.until("the refusal names the heartbeats", func() bool {
+			return strings.Contains(h.order(path+"?dryRun=true", `{"to":"b",`+byAlice+`}`).body, "sends heartbeats")
+		})
+		h.appendAll(`{"kind":"transfer","group":"g","component":"web","to":"b",` + byAlice + `}`)
+		h.until("the next order would clear an alert", func() bool { return strings.Contains(h.do("GET", "/v1/findings", "", "").body, "OrderDropped") })
+		for _, force := range []string{"", `"force":true,`} {
+			a := h.order(path, `{"to":"b",`+force+byAlice+`}`)
+			require.Equal(t, http.StatusConflict, a.status, a.body)
+			require.Contains(t, a.body, "nothing was stored: the transfer would fail: no possible successor sends heartbeats; reasons: lapsed")
+		}
+		require.Equal(t, 200, h.do("GET", "/v1/groups/g/components/web/leader?candidate=a", "", "").status)
 	})
-	h.appendAll(`{"kind":"transfer","group":"g","component":"web","to":"b",` + byAlice + `}`)
-	h.until("the next order would clear an alert", func() bool { return strings.Contains(h.do("GET", "/v1/findings", "", "").body, "OrderDropped") })
-	for _, force := range []string{"", `"force":true,`} {
-		a := h.order(path, `{"to":"b",`+force+byAlice+`}`)
-		require.Equal(t, http.StatusConflict, a.status, a.body)
-		require.Contains(t, a.body, "nothing was stored: the transfer would fail: no possible successor sends heartbeats; reasons: lapsed")
-	}
-	require.Equal(t, 200, h.do("GET", "/v1/groups/g/components/web/leader?candidate=a", "", "").status)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -259,25 +260,27 @@ func TestReadinessNamesParkedRecords(t *testing.T) {
 // After an outage of the journal the instance becomes ready without receiving
 // an event.
 func TestReadinessAfterAppendOutage(t *testing.T) {
-	mute := &atomic.Bool{}
-	h := start(t, options{appendTimeout: 50 * time.Millisecond, muted: mute})
-	h.until("an append is stored in time", func() bool { return h.post(grantS1).status == http.StatusCreated })
-	h.awaitPolicy("flink")
-	mute.Store(true)
-	vain := func() {
-		t.Helper()
-		require.Equal(t, http.StatusServiceUnavailable, h.post(confirmS1).status)
-		require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] appends: nothing could be stored since")
-	}
-	vain()
-	_, err := h.log.Append(t.Context(), journal.Event{
-		ID: "1", Source: "candidate/jm-1", Group: "flink", Component: "rest", Data: &journal.Grant{Candidate: "jm-1", Session: "S1"},
+	virtual.Test(t, func(t *testing.T) {
+		mute := &atomic.Bool{}
+		h := start(t, options{appendTimeout: 50 * time.Millisecond, muted: mute})
+		h.until("an append is stored in time", func() bool { return h.post(grantS1).status == http.StatusCreated })
+		h.awaitPolicy("flink")
+		mute.Store(true)
+		vain := func() {
+			t.Helper()
+			require.Equal(t, http.StatusServiceUnavailable, h.post(confirmS1).status)
+			require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] appends: nothing could be stored since")
+		}
+		vain()
+		_, err := h.log.Append(t.Context(), journal.Event{
+			ID: "1", Source: "candidate/jm-1", Group: "flink", Component: "rest", Data: &journal.Grant{Candidate: "jm-1", Session: "S1"},
+		})
+		require.NoError(t, err)
+		h.until("appends work", func() bool {
+			return strings.Contains(h.do("GET", "/readyz?verbose", "", "").body, "[+] appends")
+		})
+		vain()
 	})
-	require.NoError(t, err)
-	h.until("appends work", func() bool {
-		return strings.Contains(h.do("GET", "/readyz?verbose", "", "").body, "[+] appends")
-	})
-	vain()
 }
 
 type shortAnswer struct {

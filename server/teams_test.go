@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
@@ -76,28 +77,30 @@ func TestBackendsNeedTheRightForAllGroups(t *testing.T) {
 }
 
 func TestAllowancesAreForEachIdentity(t *testing.T) {
-	var beats countingHeartbeats
-	m := startTeams(t, options{alive: &beats, full: true})
-	var leaves strings.Builder
-	for i := range 1000 {
-		fmt.Fprintf(&leaves, `{"kind":"leave","group":"team-a%d","candidate":"x","incarnation":"1"}`+"\n", i)
-	}
-	m.expect(201, "a", postApplied, leaves.String())
-	require.Contains(t, m.expect(429, "a", postApplied, grantWithID("team-a", "S1")), "too-many-groups")
-	m.expect(201, "b", postApplied, grantWithID("team-b", "S1"))
-	require.NotContains(t, m.expect(200, "a", "GET /v1/events?from=seq:990", ""), "team-b", "too many groups for a filter of subjects")
+	virtual.Test(t, func(t *testing.T) {
+		var beats countingHeartbeats
+		m := startTeams(t, options{alive: &beats, full: true})
+		var leaves strings.Builder
+		for i := range 1000 {
+			fmt.Fprintf(&leaves, `{"kind":"leave","group":"team-a%d","candidate":"x","incarnation":"1"}`+"\n", i)
+		}
+		m.expect(201, "a", postApplied, leaves.String())
+		require.Contains(t, m.expect(429, "a", postApplied, grantWithID("team-a", "S1")), "too-many-groups")
+		m.expect(201, "b", postApplied, grantWithID("team-b", "S1"))
+		require.NotContains(t, m.expect(200, "a", "GET /v1/events?from=seq:990", ""), "team-b", "too many groups for a filter of subjects")
 
-	const beat = "PUT /v1/groups/%s/candidates/n%d/alive"
-	for i := range 1000 {
-		m.expect(200, "a", fmt.Sprintf(beat, "team-a0", i), heartbeat("1", 0))
-	}
-	require.Contains(t, m.expect(429, "a", fmt.Sprintf(beat, "team-a0", 1000), heartbeat("1", 0)), "have not joined")
-	require.EqualValues(t, 1000, beats.Load())
-	m.expect(200, "a", fmt.Sprintf(beat, "team-a0", 1), heartbeat("1", 0))
-	m.expect(200, "a", "PUT /v1/groups/team-a0/candidates/a/alive", heartbeat("1", 0))
-	m.expect(200, "b", fmt.Sprintf(beat, "team-b", 0), heartbeat("1", 0))
-	m.expect(201, "a", postApplied, `{"kind":"join","group":"team-a0","candidate":"n0","incarnation":"1","components":["web"]}`)
-	m.expect(200, "a", fmt.Sprintf(beat, "team-a0", 1000), heartbeat("1", 0))
+		const beat = "PUT /v1/groups/%s/candidates/n%d/alive"
+		for i := range 1000 {
+			m.expect(200, "a", fmt.Sprintf(beat, "team-a0", i), heartbeat("1", 0))
+		}
+		require.Contains(t, m.expect(429, "a", fmt.Sprintf(beat, "team-a0", 1000), heartbeat("1", 0)), "have not joined")
+		require.EqualValues(t, 1000, beats.Load())
+		m.expect(200, "a", fmt.Sprintf(beat, "team-a0", 1), heartbeat("1", 0))
+		m.expect(200, "a", "PUT /v1/groups/team-a0/candidates/a/alive", heartbeat("1", 0))
+		m.expect(200, "b", fmt.Sprintf(beat, "team-b", 0), heartbeat("1", 0))
+		m.expect(201, "a", postApplied, `{"kind":"join","group":"team-a0","candidate":"n0","incarnation":"1","components":["web"]}`)
+		m.expect(200, "a", fmt.Sprintf(beat, "team-a0", 1000), heartbeat("1", 0))
+	})
 }
 
 // countingHeartbeats is a store that takes every heartbeat.

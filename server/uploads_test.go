@@ -14,13 +14,14 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // announce sends the headers of an upload, and never its body. It returns 100 if
 // the server has begun to read the body.
 func (m *team) announce(name string, size int) (status int, conn net.Conn) {
 	m.tb.Helper()
-	conn, err := net.Dial("tcp", strings.TrimPrefix(m.url, "http://"))
+	conn, err := network.Via(&net.Dialer{}).Dial("tcp", strings.TrimPrefix(m.url, "http://"))
 	require.NoError(m.tb, err)
 	m.tb.Cleanup(func() { _ = conn.Close() })
 	_, err = fmt.Fprintf(conn, "POST /v1/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n"+

@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -153,16 +154,18 @@ func TestNewestRetriesWithoutResponders(t *testing.T) {
 // TestOpenRetriesLostRequests drops requests, as a cluster does that has just
 // started.
 func TestOpenRetriesLostRequests(t *testing.T) {
-	_, url := natsenv.Server(t)
-	for nth := range int64(3) {
-		js := natsenv.NewLossy(t, url)
-		js.Lose(nth + 1)
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
-		_, err := kv.Open(ctx, js, kv.Options{Logger: logger(t)})
-		require.NoError(t, err)
-		require.True(t, js.Lost() || nth > 0)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		for nth := range int64(3) {
+			js := natsenv.NewLossy(t, url)
+			js.Lose(nth + 1)
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			defer cancel()
+			_, err := kv.Open(ctx, js, kv.Options{Logger: logger(t)})
+			require.NoError(t, err)
+			require.True(t, js.Lost() || nth > 0)
+		}
+	})
 }
 
 func TestOpenNeedsALogger(t *testing.T) {
@@ -224,32 +227,34 @@ func TestOneConflictFailsOneWrite(t *testing.T) {
 // TestConnectionBreaksDuringBatch breaks the connection repeatedly while many
 // keys are written. Each acknowledged write must be stored.
 func TestConnectionBreaksDuringBatch(t *testing.T) {
-	const keys = 200
-	server, url := natsenv.Server(t)
-	proxy := testenv.NewTCPProxy(t, server.Addr().String())
-	bucket := open(t, connect(t, "nats://"+proxy.Addr()))
-	reader := open(t, connect(t, url))
-	for round := range uint64(8) {
-		sequence := round + 1
-		cut := make(chan struct{})
-		go func() {
-			defer close(cut)
-			proxy.Cut()
-			proxy.Resume()
-		}()
-		errs := pushAll(t, bucket, keys, sequence, true)
-		<-cut
-		for i, err := range errs {
-			if err == nil {
-				l, _, getErr := reader.Get(t.Context(), "g", fmt.Sprintf("c%d", i))
-				require.NoError(t, getErr)
-				require.Equal(t, sequence, l.Sequence, "the write was acknowledged")
+	virtual.Test(t, func(t *testing.T) {
+		const keys = 200
+		_, url := natsenv.Server(t)
+		proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
+		bucket := open(t, connect(t, "nats://"+proxy.Addr()))
+		reader := open(t, connect(t, url))
+		for round := range uint64(8) {
+			sequence := round + 1
+			cut := make(chan struct{})
+			go func() {
+				defer close(cut)
+				proxy.Cut()
+				proxy.Resume()
+			}()
+			errs := pushAll(t, bucket, keys, sequence, true)
+			<-cut
+			for i, err := range errs {
+				if err == nil {
+					l, _, getErr := reader.Get(t.Context(), "g", fmt.Sprintf("c%d", i))
+					require.NoError(t, getErr)
+					require.Equal(t, sequence, l.Sequence, "the write was acknowledged")
+				}
+			}
+			for attempt := pushAll(t, bucket, keys, sequence, true); errors.Join(attempt...) != nil; {
+				attempt = pushAll(t, bucket, keys, sequence, true)
 			}
 		}
-		for attempt := pushAll(t, bucket, keys, sequence, true); errors.Join(attempt...) != nil; {
-			attempt = pushAll(t, bucket, keys, sequence, true)
-		}
-	}
+	})
 }
 
 // TestConcurrentWritesShareBatches also requires that a single write is sent

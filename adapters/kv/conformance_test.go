@@ -39,10 +39,10 @@ type object struct {
 }
 
 func newObject(tb testing.TB) conformance.Object {
-	server, url := natsenv.Server(tb)
+	_, url := natsenv.Server(tb)
 	o := &object{
 		gate:  &writeGate{ended: make(chan struct{})},
-		proxy: testenv.NewTCPProxy(tb, server.Addr().String()),
+		proxy: testenv.NewTCPProxy(tb, natsenv.Address(url)),
 		key:   journal.Key(conformance.Group, conformance.First),
 	}
 	js := connect(tb, url)
@@ -197,7 +197,7 @@ func (f *gatedJetStream) PublishMsg(ctx context.Context, m *nats.Msg, opts ...je
 
 func connect(tb testing.TB, url string) jetstream.JetStream {
 	tb.Helper()
-	conn, err := nats.Connect(url, nats.ReconnectWait(time.Millisecond), nats.MaxReconnects(-1), nats.RetryOnFailedConnect(true))
+	conn, err := natsenv.Connect(url, nats.ReconnectWait(time.Millisecond), nats.MaxReconnects(-1), nats.RetryOnFailedConnect(true))
 	require.NoError(tb, err)
 	tb.Cleanup(conn.Close)
 	js, err := jetstream.New(conn)

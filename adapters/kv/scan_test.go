@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -20,67 +21,69 @@ import (
 
 // A takeover reads the keys of the newest records one by one, and all others in one scan.
 func TestTakeoverScansTheBucket(t *testing.T) {
-	const components, news = 3000, 2000
-	_, url := natsenv.Server(t)
-	js := connect(t, url)
-	l, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, l.Close(t.Context())) }()
-
-	actUntilShown := func(isShown func(*kv.Bucket) bool) {
-		bucket := open(t, js)
-		p, err := projector.New(projector.Config{
-			Instance: "a", Log: l, Lease: l.NewLease(time.Minute), Logger: logger(t),
-			Leaders: bucket.Target, ScanLeaders: bucket.Scan, Settings: projector.Settings{Defaults: policy.Default()},
-			Connect: func(string, journal.Target) (projector.Target, error) { return nil, projector.ErrPermanent },
-		})
+	virtual.Test(t, func(t *testing.T) {
+		const components, news = 3000, 2000
+		_, url := natsenv.Server(t)
+		js := connect(t, url)
+		l, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
 		require.NoError(t, err)
-		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { ended <- p.Run(ctx) }()
-		wait.For{Every: 50 * time.Millisecond}.Until(t, "the bucket shows the leaders", func() bool { return isShown(bucket) })
-		cancel()
-		require.NoError(t, <-ended)
-	}
-	showsAll := func(b *kv.Bucket) bool {
-		granted := 0
-		return b.Scan(t.Context(), func(entries []projector.StoredEntry) {
-			for _, e := range entries {
-				if e.Phase == "granted" {
-					granted++
-				}
-			}
-		}) == nil && granted == components
-	}
+		defer func() { require.NoError(t, l.Close(t.Context())) }()
 
-	var grants []journal.Event
-	for i := range components {
-		name := fmt.Sprint("c", i)
-		grants = append(grants, journal.Event{
-			ID: name, Source: "candidate/a", Group: "g", Component: name, Time: time.Now(), Data: &journal.Grant{Candidate: "a", Session: name},
-		})
-		if len(grants) == 1000 {
-			_, err = l.Append(t.Context(), grants...)
+		actUntilShown := func(isShown func(*kv.Bucket) bool) {
+			bucket := open(t, js)
+			p, err := projector.New(projector.Config{
+				Instance: "a", Log: l, Lease: l.NewLease(time.Minute), Logger: logger(t),
+				Leaders: bucket.Target, ScanLeaders: bucket.Scan, Settings: projector.Settings{Defaults: policy.Default()},
+				Connect: func(string, journal.Target) (projector.Target, error) { return nil, projector.ErrPermanent },
+			})
 			require.NoError(t, err)
-			grants = nil
+			ctx, cancel := context.WithCancel(t.Context())
+			ended := make(chan error, 1)
+			go func() { ended <- p.Run(ctx) }()
+			wait.For{Every: 50 * time.Millisecond}.Until(t, "the bucket shows the leaders", func() bool { return isShown(bucket) })
+			cancel()
+			require.NoError(t, <-ended)
 		}
-	}
-	actUntilShown(showsAll)
+		showsAll := func(b *kv.Bucket) bool {
+			granted := 0
+			return b.Scan(t.Context(), func(entries []projector.StoredEntry) {
+				for _, e := range entries {
+					if e.Phase == "granted" {
+						granted++
+					}
+				}
+			}) == nil && granted == components
+		}
 
-	plain, err := js.KeyValue(t.Context(), kv.Name)
-	require.NoError(t, err)
-	require.NoError(t, plain.Delete(t.Context(), "g.c1"))
-	_, err = plain.PutString(t.Context(), "g.c2", `{"sequence":3,"epoch":3,"phase":"vacant"}`)
-	require.NoError(t, err)
-	reads, err := js.Conn().SubscribeSync("$JS.API.DIRECT.GET.KV_leaders.>")
-	require.NoError(t, err)
+		var grants []journal.Event
+		for i := range components {
+			name := fmt.Sprint("c", i)
+			grants = append(grants, journal.Event{
+				ID: name, Source: "candidate/a", Group: "g", Component: name, Time: time.Now(), Data: &journal.Grant{Candidate: "a", Session: name},
+			})
+			if len(grants) == 1000 {
+				_, err = l.Append(t.Context(), grants...)
+				require.NoError(t, err)
+				grants = nil
+			}
+		}
+		actUntilShown(showsAll)
 
-	actUntilShown(showsAll)
-	require.NoError(t, js.Conn().Flush())
-	count, _, err := reads.Pending()
-	require.NoError(t, err)
-	require.Greater(t, count, 1)
-	require.LessOrEqual(t, count, news+10)
+		plain, err := js.KeyValue(t.Context(), kv.Name)
+		require.NoError(t, err)
+		require.NoError(t, plain.Delete(t.Context(), "g.c1"))
+		_, err = plain.PutString(t.Context(), "g.c2", `{"sequence":3,"epoch":3,"phase":"vacant"}`)
+		require.NoError(t, err)
+		reads, err := js.Conn().SubscribeSync("$JS.API.DIRECT.GET.KV_leaders.>")
+		require.NoError(t, err)
+
+		actUntilShown(showsAll)
+		require.NoError(t, js.Conn().Flush())
+		count, _, err := reads.Pending()
+		require.NoError(t, err)
+		require.Greater(t, count, 1)
+		require.LessOrEqual(t, count, news+10)
+	})
 }
 
 // These types act as nats.go does when a context ends between the subscription of a watcher

@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
@@ -137,25 +138,27 @@ func TestLeafTilesAreStoredLast(t *testing.T) {
 // For a short time two instances may be active. They store the same seals as
 // one.
 func TestTwoActiveSealers(t *testing.T) {
-	w := newTestLedger(t)
-	w.appendEvents(300)
-	both := []*sealingRun{}
-	for range 2 {
-		k, err := startSealing(t.Context(), w.newSealer(func(o *ledger.SealerOptions) { o.Within = 1 }))
-		require.NoError(t, err)
-		both = append(both, k)
-	}
-	for range 4 {
-		for _, k := range both {
-			require.NoError(t, k.sealUntil(t.Context(), w.log, w.last(), 100))
-			w.checkNewest(300)
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestLedger(t)
+		w.appendEvents(300)
+		both := []*sealingRun{}
+		for range 2 {
+			k, err := startSealing(t.Context(), w.newSealer(func(o *ledger.SealerOptions) { o.Within = 1 }))
+			require.NoError(t, err)
+			both = append(both, k)
 		}
-		w.appendEvents(400)
-	}
-	require.NoError(t, both[0].sealUntil(t.Context(), w.log, w.last(), 100))
-	newest := w.checkNewest(1900)
-	require.NoError(t, both[1].sealUntil(t.Context(), w.log, newest.Size, 100), "an older checkpoint changes nothing")
-	require.Equal(t, newest, w.checkNewest(newest.Size))
+		for range 4 {
+			for _, k := range both {
+				require.NoError(t, k.sealUntil(t.Context(), w.log, w.last(), 100))
+				w.checkNewest(300)
+			}
+			w.appendEvents(400)
+		}
+		require.NoError(t, both[0].sealUntil(t.Context(), w.log, w.last(), 100))
+		newest := w.checkNewest(1900)
+		require.NoError(t, both[1].sealUntil(t.Context(), w.log, newest.Size, 100), "an older checkpoint changes nothing")
+		require.Equal(t, newest, w.checkNewest(newest.Size))
+	})
 }
 
 func TestLostBucketIsRestored(t *testing.T) {
@@ -231,15 +234,17 @@ func TestChangedJournalIsNotSealed(t *testing.T) {
 }
 
 func TestTruncatedJournalIsNotSealed(t *testing.T) {
-	w := newTestLedger(t)
-	w.appendEvents(700)
-	w.seal()
-	var all errorList
-	s := w.newSealer(func(o *ledger.SealerOptions) { o.Log, o.OnDamage = &changedLog{Log: w.log, last: 650}, all.add })
-	_, err := s.Begin(t.Context())
-	require.ErrorIs(t, err, journal.ErrHole)
-	require.ErrorContains(t, err, "651 to 700 are missing, which were sealed")
-	require.Len(t, all, 1)
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestLedger(t)
+		w.appendEvents(700)
+		w.seal()
+		var all errorList
+		s := w.newSealer(func(o *ledger.SealerOptions) { o.Log, o.OnDamage = &changedLog{Log: w.log, last: 650}, all.add })
+		_, err := s.Begin(t.Context())
+		require.ErrorIs(t, err, journal.ErrHole)
+		require.ErrorContains(t, err, "651 to 700 are missing, which were sealed")
+		require.Len(t, all, 1)
+	})
 }
 
 func TestSealRejectsMissingRecord(t *testing.T) {
@@ -254,29 +259,6 @@ func TestSealRejectsMissingRecord(t *testing.T) {
 func TestSealerOptionsAreRequired(t *testing.T) {
 	_, err := ledger.NewSealer(ledger.SealerOptions{})
 	require.ErrorContains(t, err, "are required")
-}
-
-// A journal on three nodes is sealed while one of them is down.
-func TestSealsOnThreeNodes(t *testing.T) {
-	cluster := natsenv.Cluster(t, 3)
-	w := newTestLedgerOn(t, cluster.URL(), 3)
-	w.appendEvents(700)
-	k := w.seal()
-	w.checkNewest(700)
-	cluster.StopNode("n2")
-	w.appendEvents(300)
-	// Like the keeper.
-	for err := k.sealUntil(t.Context(), w.log, w.last(), 100); err != nil; {
-		require.NoError(t, t.Context().Err())
-		if k, err = startSealing(t.Context(), w.newSealer(func(o *ledger.SealerOptions) { o.Within = 1 })); err == nil {
-			err = k.sealUntil(t.Context(), w.log, w.last(), 100)
-		}
-	}
-	cluster.StartNode("n2")
-	w.checkNewest(1001)
-	info, err := w.log.JetStream().Stream(t.Context(), "KV_"+ledger.Bucket)
-	require.NoError(t, err)
-	require.Equal(t, 3, info.CachedInfo().Config.Replicas)
 }
 
 // A cluster that has just started drops some requests.

@@ -98,7 +98,7 @@ func (a *accessTest) signInAndGet(t *testing.T, path string) string {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	require.NoError(t, err)
-	browser := &http.Client{Transport: anyServer.Transport, Jar: jar, CheckRedirect: func(r *http.Request, _ []*http.Request) error {
+	browser := &http.Client{Transport: anyServer().Transport, Jar: jar, CheckRedirect: func(r *http.Request, _ []*http.Request) error {
 		if r.URL.Path == "/auth/callback" { // the configuration was written before the port was known
 			r.URL.Host = strings.TrimPrefix(a.url, "https://")
 		}

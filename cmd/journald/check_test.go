@@ -14,43 +14,45 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/server"
 )
 
 func TestCheck(t *testing.T) {
-	t.Parallel()
-	config := filepath.Join(t.TempDir(), "journald.yaml")
-	require.NoError(t, os.WriteFile(config, []byte("defaults: {policy: {leaderlessAfter: 10ms}}\n"), 0o600))
-	s := serve(t, "--config", config)
-	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
-	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1", "--wait", "published")
-	require.Equal(t, result{0, "OK - 1 of 1 component with a confirmed leader, no alerts\n", ""}, s.run("check"))
+	virtual.Test(t, func(t *testing.T) {
+		config := filepath.Join(t.TempDir(), "journald.yaml")
+		require.NoError(t, os.WriteFile(config, []byte("defaults: {policy: {leaderlessAfter: 10ms}}\n"), 0o600))
+		s := serve(t, "--config", config)
+		s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
+		s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1", "--wait", "published")
+		require.Equal(t, result{0, "OK - 1 of 1 component with a confirmed leader, no alerts\n", ""}, s.run("check"))
 
-	s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2")
-	s.must("publish", "confirm", "demo/web", "candidate=web-2", "session=S2", "address=http://web-2", "--wait", "published")
-	becomes := func(code int) {
-		t.Helper()
-		wait.Until(t, fmt.Sprint("check exits with ", code), func() bool { return s.run("check", "demo").code == code })
-	}
-	becomes(checkWarning)
-	r := s.run("check", "demo")
-	require.Regexp(t, `^WARNING - OverlappingTerms of demo/web: .+\n$`, r.out)
+		s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2")
+		s.must("publish", "confirm", "demo/web", "candidate=web-2", "session=S2", "address=http://web-2", "--wait", "published")
+		becomes := func(code int) {
+			t.Helper()
+			wait.Until(t, fmt.Sprint("check exits with ", code), func() bool { return s.run("check", "demo").code == code })
+		}
+		becomes(checkWarning)
+		r := s.run("check", "demo")
+		require.Regexp(t, `^WARNING - OverlappingTerms of demo/web: .+\n$`, r.out)
 
-	s.must("publish", "revoke", "demo/web", "session=S2", "reason=lost")
-	becomes(checkCritical)
-	r = s.run("check", "--format", "nagios")
-	require.Regexp(t, `^JOURNALD CRITICAL - NoLeader of demo/web: [^|]+ \(and 1 more\) \| components=1 led=0 alerts=2\ncritical: NoLeader`, r.out)
-	var said checkReport
-	require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
-	require.Equal(t, "critical", said.State)
-	require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
+		s.must("publish", "revoke", "demo/web", "session=S2", "reason=lost")
+		becomes(checkCritical)
+		r = s.run("check", "--format", "nagios")
+		require.Regexp(t, `^JOURNALD CRITICAL - NoLeader of demo/web: [^|]+ \(and 1 more\) \| components=1 led=0 alerts=2\ncritical: NoLeader`, r.out)
+		var said checkReport
+		require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
+		require.Equal(t, "critical", said.State)
+		require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
 
-	// The status has the list from the server, as the page does.
-	s.must("pause", "demo", "--reason", "test")
-	_, lines, _ := strings.Cut(s.run("check").out, "\n")
-	require.Contains(t, lines, "warning: Paused of demo")
-	require.Contains(t, s.run("status").out, "\n\n"+lines)
+		// The status has the list from the server, as the page does.
+		s.must("pause", "demo", "--reason", "test")
+		_, lines, _ := strings.Cut(s.run("check").out, "\n")
+		require.Contains(t, lines, "warning: Paused of demo")
+		require.Contains(t, s.run("status").out, "\n\n"+lines)
+	})
 }
 
 // A failing leader is a warning, though an operator has forced the transfer.

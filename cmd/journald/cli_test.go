@@ -22,6 +22,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -103,7 +104,12 @@ func (s *testServer) await(path string) {
 
 // anyServer accepts every certificate, so that awaitText works before a test
 // has set the CA.
-var anyServer = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // a test
+func anyServer() *http.Client {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // a test
+	transport.DisableKeepAlives, transport.ForceAttemptHTTP2 = true, false
+	return &http.Client{Transport: transport}
+}
 
 // awaitText waits until a path answers 200 with a text.
 func (s *testServer) awaitText(path, text string) {
@@ -113,7 +119,7 @@ func (s *testServer) awaitText(path, text string) {
 		if err != nil {
 			return false
 		}
-		answer, err := anyServer.Do(request)
+		answer, err := anyServer().Do(request)
 		if err != nil {
 			return false
 		}
@@ -277,24 +283,25 @@ func TestExitCodes(t *testing.T) {
 }
 
 func TestTimeout(t *testing.T) {
-	t.Parallel()
-	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the end of the client
-		<-r.Context().Done()
-	}))
-	defer hanging.Close()
-	r := call(t.Context(), "", nil, "get", "leaders", "--server", hanging.URL, "--timeout", "50ms")
-	require.Equal(t, exitTimeout, r.code)
-	require.Contains(t, r.err, "--timeout sets a longer time")
-	grant := []string{"publish", "grant", "a/b", "candidate=x", "session=S", "--id", "7", "--server"}
-	r = call(t.Context(), "", nil, append(grant, hanging.URL, "--timeout", "50ms")...)
-	require.Equal(t, exitTimeout, r.code)
-	require.Contains(t, r.err, "repeated safely with --id 7")
-	r = call(t.Context(), "", nil, append(grant, "http://127.0.0.1:1")...)
-	require.Equal(t, exitUnreachable, r.code)
-	require.NotContains(t, r.err, "may be stored", "nothing was sent")
-	r = call(t.Context(), "", nil, "get", "leaders", "--timeout", "0s")
-	require.Equal(t, exitUsage, r.code)
+	virtual.Test(t, func(t *testing.T) {
+		hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the end of the client
+			<-r.Context().Done()
+		}))
+		defer hanging.Close()
+		r := call(t.Context(), "", nil, "get", "leaders", "--server", hanging.URL, "--timeout", "50ms")
+		require.Equal(t, exitTimeout, r.code)
+		require.Contains(t, r.err, "--timeout sets a longer time")
+		grant := []string{"publish", "grant", "a/b", "candidate=x", "session=S", "--id", "7", "--server"}
+		r = call(t.Context(), "", nil, append(grant, hanging.URL, "--timeout", "50ms")...)
+		require.Equal(t, exitTimeout, r.code)
+		require.Contains(t, r.err, "repeated safely with --id 7")
+		r = call(t.Context(), "", nil, append(grant, "http://127.0.0.1:1")...)
+		require.Equal(t, exitUnreachable, r.code)
+		require.NotContains(t, r.err, "may be stored", "nothing was sent")
+		r = call(t.Context(), "", nil, "get", "leaders", "--timeout", "0s")
+		require.Equal(t, exitUsage, r.code)
+	})
 }
 
 func TestServerIsNotJournald(t *testing.T) {

@@ -142,7 +142,7 @@ func TestUnreadableCredentialsAreReported(t *testing.T) {
 	n := prepareNATSTest(t)
 	n.start(t)
 	asRoot := func(method, path string) (int, string) {
-		return fetch(t, anyServer, method, n.url+path, "Authorization", "Bearer "+n.tokens["root"])
+		return fetch(t, anyServer(), method, n.url+path, "Authorization", "Bearer "+n.tokens["root"])
 	}
 	requireFaults := func(keys ...string) {
 		t.Helper()
@@ -167,7 +167,7 @@ func TestUnreadableCredentialsAreReported(t *testing.T) {
 	requireFaults("auth.tokens")
 	wait.Until(t, "the token is removed", func() bool { return strings.Contains(n.as("team", "auth", "whoami").err, "was removed") })
 	require.Contains(t, n.as("a", "get", "leaders", "g/web").err, "lacks the right")
-	_, public := fetch(t, anyServer, http.MethodGet, n.url+"/readyz?verbose")
+	_, public := fetch(t, anyServer(), http.MethodGet, n.url+"/readyz?verbose")
 	require.Contains(t, public, "ready, degraded")
 	require.NotContains(t, public, n.dir)
 

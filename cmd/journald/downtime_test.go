@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -64,7 +65,6 @@ const byObserver = "observer/kubernetes"
 // In each case a works until second 10, and b from second 28 (rule Downtime, rule
 // ReportedTime).
 func TestOutputsAgreeOnDowntime(t *testing.T) {
-	t.Parallel()
 	for name, history := range map[string]func(*past){
 		"an observed holder crashes": func(p *past) {
 			p.lead(byObserver, 0, "a", "1")
@@ -114,7 +114,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 				fmt.Sprintf(`"target":"kubernetes","gap":true,"vacant":"lapsed","since":%q,"until":%q`, p.at(10), p.at(25)))
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Run(t, name, func(t *testing.T) {
 			p := newPast(t)
 			history(p)
 			since, until := p.start.Add(10*time.Second), p.start.Add(28*time.Second)
@@ -162,7 +162,6 @@ func TestOneHoldingIsOneTerm(t *testing.T) {
 
 // See rule ElectionEnd and rule LockAbandoned.
 func TestEndsOfElections(t *testing.T) {
-	t.Parallel()
 	for end, want := range map[string]struct {
 		alert string
 		code  int
@@ -171,7 +170,7 @@ func TestEndsOfElections(t *testing.T) {
 		"abandoned": {"LockAbandoned", checkWarning},
 		"released":  {"", checkWarning},
 	} {
-		t.Run(end, func(t *testing.T) {
+		virtual.Run(t, end, func(t *testing.T) {
 			p := newPast(t)
 			p.lead(byObserver, 0, "a", "1")
 			require.Equal(t, exitConflict, p.run("forget", "ns/lock").code, "it has a leader")

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/view"
 )
@@ -133,27 +134,28 @@ func TestDryRunStoresNothing(t *testing.T) {
 }
 
 func TestTransferTimeout(t *testing.T) {
-	t.Parallel()
-	s := serve(t, "--data", t.TempDir())
-	s.addCandidates()
-	s.must("transfer", "demo/web", "--reason", "drain", "--id", "7")
-	s.awaitYield()
-	args := []string{"transfer", "demo/web", "--reason", "drain", "--wait", "--id", "7"}
-	var r result
-	wait.Until(t, "an answer comes in time", func() bool {
-		r = s.run(append(args, "--timeout", "100ms")...)
-		return !strings.Contains(r.err, "no answer from")
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t, "--data", t.TempDir())
+		s.addCandidates()
+		s.must("transfer", "demo/web", "--reason", "drain", "--id", "7")
+		s.awaitYield()
+		args := []string{"transfer", "demo/web", "--reason", "drain", "--wait", "--id", "7"}
+		var r result
+		wait.Until(t, "an answer comes in time", func() bool {
+			r = s.run(append(args, "--timeout", "100ms")...)
+			return !strings.Contains(r.err, "no answer from")
+		})
+		require.Equal(t, exitTimeout, r.code, r.err)
+		require.Empty(t, r.out)
+		require.Contains(t, r.err, "web-1 was told by record")
+		require.Contains(t, r.err, "repeat the command with --id 7")
+		s.must("publish", "revoke", "demo/web", "session=S1", "reason=yielded")
+		s.lead("web-2", "S2")
+		require.Contains(t, s.must(args...), "web-2")
+		r = s.run("transfer", "demo/web", "--to", "web-1", "--reason", "other", "--id", "7")
+		require.Equal(t, exitConflict, r.code, r.err)
+		require.Contains(t, r.err, "take a new one")
 	})
-	require.Equal(t, exitTimeout, r.code, r.err)
-	require.Empty(t, r.out)
-	require.Contains(t, r.err, "web-1 was told by record")
-	require.Contains(t, r.err, "repeat the command with --id 7")
-	s.must("publish", "revoke", "demo/web", "session=S1", "reason=yielded")
-	s.lead("web-2", "S2")
-	require.Contains(t, s.must(args...), "web-2")
-	r = s.run("transfer", "demo/web", "--to", "web-1", "--reason", "other", "--id", "7")
-	require.Equal(t, exitConflict, r.code, r.err)
-	require.Contains(t, r.err, "take a new one")
 }
 
 func TestExcludeAndPause(t *testing.T) {

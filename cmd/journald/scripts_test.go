@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -88,34 +89,35 @@ func twoFronts(t *testing.T, s *testServer) (list string, requests *atomic.Int32
 }
 
 func TestWait(t *testing.T) {
-	t.Parallel()
-	s := serve(t)
-	servers, requests, failFirst := twoFronts(t, s)
-	ended := make(chan result, 1)
-	go func() { ended <- s.run("wait", "web", "--for", "leader=web-2", "--timeout", "5m", "--server", servers) }()
-	wait.Until(t, "the unknown component is asked for", func() bool { return requests.Load() >= 2 })
-	s.confirmLeader("demo/web", "web-1", "x")
-	require.Equal(t, "web-1\n", s.must("wait", "demo/web", "--for", "leader", "--timeout", "5m"))
-	seen := requests.Load()
-	wait.Until(t, "the wrong leader is seen", func() bool { return requests.Load() >= seen+4 })
-	failFirst()
-	s.confirmLeader("demo/web", "web-2", "x")
-	r := wait.Receive(t, "the command ends", ended)
-	require.Equal(t, result{exitOK, "web-2\n", r.err}, r)
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t)
+		servers, requests, failFirst := twoFronts(t, s)
+		ended := make(chan result, 1)
+		go func() { ended <- s.run("wait", "web", "--for", "leader=web-2", "--timeout", "5m", "--server", servers) }()
+		wait.Until(t, "the unknown component is asked for", func() bool { return requests.Load() >= 2 })
+		s.confirmLeader("demo/web", "web-1", "x")
+		require.Equal(t, "web-1\n", s.must("wait", "demo/web", "--for", "leader", "--timeout", "5m"))
+		seen := requests.Load()
+		wait.Until(t, "the wrong leader is seen", func() bool { return requests.Load() >= seen+4 })
+		failFirst()
+		s.confirmLeader("demo/web", "web-2", "x")
+		r := wait.Receive(t, "the command ends", ended)
+		require.Equal(t, result{exitOK, "web-2\n", r.err}, r)
 
-	s.must("publish", "grant", "demo/api", "candidate=api-1", "session=S")
-	s.must("publish", "release", "demo/web", "session=web-2", "reason=shutdown")
-	for name, says := range map[string]string{"demo/api": "its state is granted", "demo/web": "its state is released", "none": "no component"} {
-		wait.Until(t, "an answer comes in time", func() bool {
-			r = s.run("wait", name, "--timeout", "300ms")
-			return !strings.Contains(r.err, "has not answered")
-		})
-		require.Equal(t, result{exitTimeout, "", r.err}, r, name)
-		require.Contains(t, r.err, says)
-	}
-	for _, condition := range []string{"", "leader=", "sunrise"} {
-		require.Equal(t, exitUsage, s.run("wait", "demo/web", "--for", condition).code)
-	}
+		s.must("publish", "grant", "demo/api", "candidate=api-1", "session=S")
+		s.must("publish", "release", "demo/web", "session=web-2", "reason=shutdown")
+		for name, says := range map[string]string{"demo/api": "its state is granted", "demo/web": "its state is released", "none": "no component"} {
+			wait.Until(t, "an answer comes in time", func() bool {
+				r = s.run("wait", name, "--timeout", "300ms")
+				return !strings.Contains(r.err, "has not answered")
+			})
+			require.Equal(t, result{exitTimeout, "", r.err}, r, name)
+			require.Contains(t, r.err, says)
+		}
+		for _, condition := range []string{"", "leader=", "sunrise"} {
+			require.Equal(t, exitUsage, s.run("wait", "demo/web", "--for", condition).code)
+		}
+	})
 }
 
 func TestWatchGoesOnWithAnotherServer(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 // manyEvents returns enough events for a snapshot at the end.
@@ -22,35 +24,29 @@ func manyEvents(n int) string {
 }
 
 func TestStartFromSnapshot(t *testing.T) {
-	t.Parallel()
-	data := t.TempDir()
-	s := serve(t, "--data", data)
-	require.NotContains(t, s.log.String(), "starting from a snapshot")
-	r := call(t.Context(), manyEvents(10_500), s.environ, "publish", "--wait", "stored", "-f", "-")
-	require.Zero(t, r.code, "%s%s", r.err, s.log)
-	s.must("publish", "grant", "g/c0", "candidate=last", "session=last", "--wait", "applied")
-	before := s.must("get", "leaders", "--at", "seq:10400", "-o", "json")
-	s.await("/v1/checkpoint?from=10000") // the snapshot is made after the checkpoint
-	require.Zero(t, s.end(errTerminated))
-
-	s = serve(t, "--data", data)
-	for range 5 { // a server that stops has 5 s for its snapshot, which a busy machine may exceed
-		if strings.Contains(s.log.String(), "starting from a snapshot") {
-			break
-		}
+	virtual.Test(t, func(t *testing.T) {
+		data := t.TempDir()
+		s := serve(t, "--data", data)
+		require.NotContains(t, s.log.String(), "starting from a snapshot")
+		r := call(t.Context(), manyEvents(10_500), s.environ, "publish", "--wait", "stored", "-f", "-")
+		require.Zero(t, r.code, "%s%s", r.err, s.log)
+		s.must("publish", "grant", "g/c0", "candidate=last", "session=last", "--wait", "applied")
+		before := s.must("get", "leaders", "--at", "seq:10400", "-o", "json")
+		s.await("/v1/checkpoint?from=10000") // the snapshot is made after the checkpoint
 		require.Zero(t, s.end(errTerminated))
-		s = serve(t, "--data", data)
-	}
-	require.Contains(t, s.log.String(), "starting from a snapshot")
-	require.Equal(t, before, s.must("get", "leaders", "--at", "seq:10400", "-o", "json"))
-	require.Contains(t, s.must("get", "leaders", "g/c0"), "last")
-	require.Contains(t, s.must("get", "events", "--from", "seq:3", "--limit", "5", "-o", "jsonl"), `"verdict":"applied"`)
-	require.Zero(t, s.end(errTerminated))
 
-	require.NoError(t, os.RemoveAll(streamDir(t, data, "LEADERSHIP")))
-	ended := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
-	require.Equal(t, exitUnreachable, ended.code, ended.err)
-	require.Contains(t, ended.err, "the journal has a hole") // reported by the seals or by the snapshots
+		s = serve(t, "--data", data)
+		require.Contains(t, s.log.String(), "starting from a snapshot")
+		require.Equal(t, before, s.must("get", "leaders", "--at", "seq:10400", "-o", "json"))
+		require.Contains(t, s.must("get", "leaders", "g/c0"), "last")
+		require.Contains(t, s.must("get", "events", "--from", "seq:3", "--limit", "5", "-o", "jsonl"), `"verdict":"applied"`)
+		require.Zero(t, s.end(errTerminated))
+
+		require.NoError(t, os.RemoveAll(streamDir(t, data, "LEADERSHIP")))
+		ended := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
+		require.Equal(t, exitUnreachable, ended.code, ended.err)
+		require.Contains(t, ended.err, "the journal has a hole") // reported by the seals or by the snapshots
+	})
 }
 
 // streamDir returns the directory of a stream.

@@ -17,13 +17,13 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/klauspost/compress/zstd"
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
@@ -47,7 +47,7 @@ func expose(t *testing.T) *exposedServer {
 	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
 	s := &exposedServer{nodes: nodes}
 	s.testServer = serveSealing(t, time.Millisecond, "--config", config, "--nats-url", nodes.URL(), "--data", t.TempDir(), "--instance", "j")
-	conn, err := nats.Connect(nodes.URL())
+	conn, err := natsenv.Connect(nodes.URL())
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)
 	s.js, err = jetstream.New(conn)
@@ -150,7 +150,6 @@ func (s *exposedServer) editCheckpoint(edit func(kept map[string]any)) {
 // verify finds changes in the NATS server and on its disk. Changes of the
 // records themselves are in [TestTamperedRecords].
 func TestTamperedStore(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		tamper func(s *exposedServer)
@@ -182,8 +181,7 @@ func TestTamperedStore(t *testing.T) {
 			})
 		}, "0 key the server's newest checkpoint: read the newest checkpoint in the bucket seals: this is not what was sealed"},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Run(t, c.name, func(t *testing.T) {
 			s := expose(t)
 			require.Zero(t, s.run("verify").code)
 			key := s.newestCheckpoint().Key
@@ -208,19 +206,20 @@ func (s *exposedServer) damage() {
 
 // A missing record interrupts an export. The commands then report that record.
 func TestMissingRecord(t *testing.T) {
-	t.Parallel()
-	s := expose(t)
-	s.damage()
-	policy := filepath.Join(t.TempDir(), "policy.yaml")
-	require.NoError(t, os.WriteFile(policy, []byte("flapping: 9\n"), 0o600))
-	for _, args := range [][]string{{"replay"}, {"export"}, {"whatif", "--policy", policy}, {"replay", "--as-scenario", "demo"}} {
-		r := s.run(args...)
-		require.Equal(t, exitUnreachable, r.code, "%v: %s", args, r.err)
-		require.Contains(t, r.err, "102 to 102 are missing", args)
-	}
-	r := s.run("get", "events", "--from", "seq:100", "--to", "seq:110")
-	require.NotZero(t, r.code)
-	require.Contains(t, r.err, "102 to 102 are missing")
+	virtual.Test(t, func(t *testing.T) {
+		s := expose(t)
+		s.damage()
+		policy := filepath.Join(t.TempDir(), "policy.yaml")
+		require.NoError(t, os.WriteFile(policy, []byte("flapping: 9\n"), 0o600))
+		for _, args := range [][]string{{"replay"}, {"export"}, {"whatif", "--policy", policy}, {"replay", "--as-scenario", "demo"}} {
+			r := s.run(args...)
+			require.Equal(t, exitUnreachable, r.code, "%v: %s", args, r.err)
+			require.Contains(t, r.err, "102 to 102 are missing", args)
+		}
+		r := s.run("get", "events", "--from", "seq:100", "--to", "seq:110")
+		require.NotZero(t, r.code)
+		require.Contains(t, r.err, "102 to 102 are missing")
+	})
 }
 
 // natsRecords reads the journal from NATS.

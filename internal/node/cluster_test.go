@@ -1,3 +1,5 @@
+//go:build servers
+
 package node_test
 
 import (

@@ -36,6 +36,7 @@ import (
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/natsgateway"
@@ -150,7 +151,7 @@ const (
 // that Kubernetes does not restart the process, and holds back other requests.
 func Open(ctx context.Context, c Config) (_ *Node, err error) {
 	n := newNode(&c)
-	if n.listener, err = new(net.ListenConfig).Listen(ctx, "tcp", c.Settings.Listen); err != nil {
+	if n.listener, err = network.Listen(ctx, c.Settings.Listen); err != nil {
 		return nil, listenError(c.Settings.Listen, err)
 	}
 	logWarnings(ctx, c.Logger, c.Settings)

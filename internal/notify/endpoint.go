@@ -20,6 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
@@ -69,7 +70,10 @@ func (e endpoint) post(ctx context.Context, message []notification) error {
 	if err != nil {
 		return fmt.Errorf("tls: %w", err)
 	}
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig, DisableKeepAlives: true}
+	transport := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: network.Via(&net.Dialer{}).DialContext,
+		TLSClientConfig: tlsConfig, ForceAttemptHTTP2: tlsConfig == nil, DisableKeepAlives: true,
+	}
 	defer transport.CloseIdleConnections() // it also ends a dial that hangs
 	return e.send(transport, request)
 }

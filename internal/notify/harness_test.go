@@ -22,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -79,8 +80,7 @@ func newReceiver(t *testing.T, name, kind string) *receiver {
 	t.Helper()
 	r := &receiver{t: t}
 	r.answerWith(http.StatusOK)
-	server := httptest.NewServer(r)
-	t.Cleanup(server.Close)
+	server := virtual.HTTPServer(t, r)
 	r.Receiver = config.Receiver{Name: name, Kind: kind, URL: server.URL + "/SECRET"}
 	return r
 }

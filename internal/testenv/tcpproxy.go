@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // TCPProxy forwards connections from Addr to one upstream address, and injects
@@ -66,7 +68,7 @@ func StartTCPProxy(ctx context.Context, upstream string) (*TCPProxy, error) {
 // StartTCPProxyOn is StartTCPProxy for another address of this host. It lets a
 // test's own network namespaces reach a server on loopback.
 func StartTCPProxyOn(ctx context.Context, ip, upstream string) (*TCPProxy, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(ip, "0"))
+	listener, err := network.Listen(ctx, net.JoinHostPort(ip, "0"))
 	if err != nil {
 		return nil, fmt.Errorf("starting a TCP proxy to %s: %w", upstream, err)
 	}
@@ -170,14 +172,13 @@ func (p *TCPProxy) Close() {
 
 func (p *TCPProxy) accept() {
 	for {
-		conn, err := p.listener.Accept()
+		client, err := p.listener.Accept()
 		if err != nil {
 			return // only Close ends a loopback listener
 		}
 
 		// Join the group under the lock, so that a concurrent Cut can't
 		// miss this connection.
-		client := conn.(*net.TCPConn)
 		p.mu.Lock()
 		if group := p.conns; group != nil {
 			group.wg.Go(func() { p.forward(group.ctx, client) })
@@ -191,20 +192,19 @@ func (p *TCPProxy) accept() {
 // direction is one half of a connection. It reads ahead of its writes, so that
 // a delay does not block the sender.
 type direction struct {
-	src, dst *net.TCPConn
+	src, dst net.Conn
 	delay    *time.Duration // guarded by the proxy's mu
 	chunks   chan chunk
 }
 
 // forward serves one connection until both directions have ended, one has
 // failed, or ctx ends.
-func (p *TCPProxy) forward(ctx context.Context, client *net.TCPConn) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", p.upstream)
+func (p *TCPProxy) forward(ctx context.Context, client net.Conn) {
+	server, err := network.Via(&net.Dialer{}).DialContext(ctx, "tcp", p.upstream)
 	if err != nil {
 		reset(client)
 		return
 	}
-	server := conn.(*net.TCPConn)
 
 	// A Cut, or an error in any of the four goroutines, resets both
 	// connections. That also unblocks the other goroutines.
@@ -274,7 +274,7 @@ func (p *TCPProxy) write(ctx context.Context, d direction) error {
 			return err
 		}
 		if next.eof {
-			return d.dst.CloseWrite()
+			return closeWrite(d.dst)
 		}
 	}
 }
@@ -299,10 +299,20 @@ func (p *TCPProxy) hold(ctx context.Context, due time.Time) error {
 	}
 }
 
+// closeWrite sends a FIN. A connection in memory can only be closed whole.
+func closeWrite(conn net.Conn) error {
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		return tcp.CloseWrite()
+	}
+	return conn.Close()
+}
+
 // reset closes connections with a TCP reset instead of a FIN.
-func reset(conns ...*net.TCPConn) {
+func reset(conns ...net.Conn) {
 	for _, conn := range conns {
-		_ = conn.SetLinger(0)
+		if tcp, ok := conn.(*net.TCPConn); ok {
+			_ = tcp.SetLinger(0)
+		}
 		_ = conn.Close()
 	}
 }

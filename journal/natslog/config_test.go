@@ -18,7 +18,7 @@ import (
 func external(t *testing.T) (jetstream.JetStream, Options) {
 	t.Helper()
 	_, url := natsenv.Server(t)
-	nc, err := nats.Connect(url)
+	nc, err := natsenv.Connect(url)
 	require.NoError(t, err)
 	t.Cleanup(nc.Close)
 	js, err := jetstream.New(nc)
@@ -192,14 +192,4 @@ func TestEvaluateSync(t *testing.T) {
 	d, err = checkFsyncSettings([]string{"n1", "n2", "n3"}, answers)
 	require.NoError(t, err)
 	require.Equal(t, Durability{false, "not verified: no answer to the system account from n3"}, d)
-}
-
-func TestPeersOfStream(t *testing.T) {
-	peers, err := openThree(t)[0].streamPeers(bounded(t, time.Minute))
-	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"n0", "n1", "n2"}, peers)
-	_, opts := external(t)
-	peers, err = open(t, opts).streamPeers(bounded(t, time.Minute))
-	require.NoError(t, err)
-	require.Equal(t, []string{"n1"}, peers)
 }

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // silentServerTimeout is how long a client waits for a sign of life that costs
@@ -35,8 +37,8 @@ func (l *Log) CheckServerAfter(err error) {
 // The handshake, which a busy server may be slow at, keeps its longer timeout.
 type impatientDialer struct{}
 
-func (impatientDialer) Dial(network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: silentServerTimeout}).Dial(network, address)
+func (impatientDialer) Dial(protocol, address string) (net.Conn, error) {
+	conn, err := network.Via(&net.Dialer{Timeout: silentServerTimeout}).Dial(protocol, address)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -96,38 +97,6 @@ func TestFollowGroupReturnsError(t *testing.T) {
 	require.Equal(t, enough, l.FollowGroup(t.Context(), "flink", func([]journal.Record, bool) error { return enough }))
 }
 
-// A deleted consumer or a new leader interrupts the subscription. Every record
-// must arrive once.
-func TestFollowGroupResumes(t *testing.T) {
-	for name, interrupt := range map[string]func(t *testing.T, l *Log){
-		"consumer deleted": deleteConsumers,
-		"leader changes": func(t *testing.T, l *Log) {
-			_, err := l.nc.RequestWithContext(bounded(t, 10*time.Second), "$JS.API.STREAM.LEADER.STEPDOWN."+Name, nil)
-			require.NoError(t, err)
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			l := openThree(t)[0]
-			g := followGroup(t, l, "flink")
-			g.requireIDs("current")
-			for round := range 2 {
-				var want []string
-				for n := range 20 {
-					id := fmt.Sprintf("%d-%d", round, n)
-					want = append(want, id)
-					_, err := l.Append(bounded(t, time.Minute), confirmOf("flink", id), confirmOf("other", id))
-					require.NoError(t, err)
-					if n == 10 {
-						interrupt(t, l)
-					}
-				}
-				g.requireIDs(want...)
-			}
-		})
-	}
-}
-
 func deleteConsumers(t *testing.T, l *Log) {
 	// A cluster drops the request for a consumer that is just being created or removed.
 	require.NoError(t, natsconn.Retry(bounded(t, time.Minute), func(ctx context.Context) error {
@@ -183,73 +152,78 @@ func TestLostMessageIsNoticed(t *testing.T) {
 }
 
 func TestFollowGroupAfterEnd(t *testing.T) {
-	t.Parallel()
-	l := open(t, embedded(t.TempDir()))
-	_, err := l.Append(t.Context(), confirmOf("flink", "a"))
-	require.NoError(t, err)
-	f := &groupFollower{log: l, lastSequence: 9, lastTime: time.Now(), subjects: []string{journal.Subjects("flink")}}
-	err = f.readFromConsumer(t.Context())
-	require.ErrorContains(t, err, "it lags")
-	_, isFinal := errors.AsType[*permanentError](err)
-	require.False(t, isFinal, "a server that lags must end no term")
+	virtual.Test(t, func(t *testing.T) {
+		l := open(t, embedded(t.TempDir()))
+		_, err := l.Append(t.Context(), confirmOf("flink", "a"))
+		require.NoError(t, err)
+		f := &groupFollower{log: l, lastSequence: 9, lastTime: time.Now(), subjects: []string{journal.Subjects("flink")}}
+		err = f.readFromConsumer(t.Context())
+		require.ErrorContains(t, err, "it lags")
+		_, isFinal := errors.AsType[*permanentError](err)
+		require.False(t, isFinal, "a server that lags must end no term")
 
-	_, err = l.Append(t.Context(), confirmOf("flink", "b"))
-	require.NoError(t, err)
-	err = f.readFromConsumer(t.Context())
-	final, ok := errors.AsType[*permanentError](err)
-	require.True(t, ok, err)
-	require.ErrorIs(t, final.err, journal.ErrRestored)
+		_, err = l.Append(t.Context(), confirmOf("flink", "b"))
+		require.NoError(t, err)
+		err = f.readFromConsumer(t.Context())
+		final, ok := errors.AsType[*permanentError](err)
+		require.True(t, ok, err)
+		require.ErrorIs(t, final.err, journal.ErrRestored)
+	})
 }
 
 func TestExistingStreamIsNotChanged(t *testing.T) {
-	js, opts := external(t)
-	quiet := slog.New(slog.DiscardHandler)
-	existing := Options{URL: opts.URL, Existing: true, Logger: quiet}
-	_, err := Open(bounded(t, 30*time.Second), existing)
-	require.ErrorIs(t, err, jetstream.ErrStreamNotFound)
-	require.ErrorContains(t, err, "start a journald first")
-	_, err = js.Stream(t.Context(), Name)
-	require.ErrorIs(t, err, jetstream.ErrStreamNotFound, "none was made")
+	virtual.Test(t, func(t *testing.T) {
+		js, opts := external(t)
+		quiet := slog.New(slog.DiscardHandler)
+		existing := Options{URL: opts.URL, Existing: true, Logger: quiet}
+		_, err := Open(bounded(t, 30*time.Second), existing)
+		require.ErrorIs(t, err, jetstream.ErrStreamNotFound)
+		require.ErrorContains(t, err, "start a journald first")
+		_, err = js.Stream(t.Context(), Name)
+		require.ErrorIs(t, err, jetstream.ErrStreamNotFound, "none was made")
 
-	open(t, opts)
-	before, err := js.Stream(t.Context(), Name)
-	require.NoError(t, err)
-	l := open(t, existing)
-	acks, err := l.Append(bounded(t, 10*time.Second), confirms("a", 3)...)
-	require.NoError(t, err)
-	require.EqualValues(t, 3, acks[2].Sequence)
-	require.Equal(t, before.CachedInfo().Config, l.stream.CachedInfo().Config)
+		open(t, opts)
+		before, err := js.Stream(t.Context(), Name)
+		require.NoError(t, err)
+		l := open(t, existing)
+		acks, err := l.Append(bounded(t, 10*time.Second), confirms("a", 3)...)
+		require.NoError(t, err)
+		require.EqualValues(t, 3, acks[2].Sequence)
+		require.Equal(t, before.CachedInfo().Config, l.stream.CachedInfo().Config)
 
-	weak := before.CachedInfo().Config
-	weak.Duplicates = time.Second
-	_, err = js.UpdateStream(t.Context(), weak)
-	require.NoError(t, err)
-	_, err = Open(bounded(t, 10*time.Second), existing)
-	require.ErrorContains(t, err, "duplicate_window")
+		weak := before.CachedInfo().Config
+		weak.Duplicates = time.Second
+		_, err = js.UpdateStream(t.Context(), weak)
+		require.NoError(t, err)
+		_, err = Open(bounded(t, 10*time.Second), existing)
+		require.ErrorContains(t, err, "duplicate_window")
+	})
 }
 
 // An append without permission fails at once, and is not repeated.
 func TestAppendWithoutPermission(t *testing.T) {
-	srv, err := server.NewServer(&server.Options{
-		Port: server.RANDOM_PORT, Host: "127.0.0.1", JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true, SyncAlways: true,
-		MaxPayload: 2 * maxMessageSize,
-		Users: []*server.User{{Username: "all", Password: "x"}, {Username: "reader", Password: "x", Permissions: &server.Permissions{
-			Publish: &server.SubjectPermission{Deny: []string{subjects}},
-		}}},
+	virtual.Test(t, func(t *testing.T) {
+		srv, err := server.NewServer(&server.Options{
+			Port: server.RANDOM_PORT, Host: "127.0.0.1", JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true, SyncAlways: true,
+			MaxPayload: 2 * maxMessageSize,
+			Users: []*server.User{{Username: "all", Password: "x"}, {Username: "reader", Password: "x", Permissions: &server.Permissions{
+				Publish: &server.SubjectPermission{Deny: []string{subjects}},
+			}}},
+		})
+		require.NoError(t, err)
+		srv.Start()
+		t.Cleanup(func() { srv.Shutdown(); srv.WaitForShutdown() })
+		require.True(t, srv.ReadyForConnections(30*time.Second))
+		address := srv.Addr().String()
+		all := open(t, Options{URL: "nats://all:x@" + address, MaxBytes: 64 << 20})
+		reader := open(t, Options{URL: "nats://reader:x@" + address, Existing: true})
+		for _, events := range [][]journal.Event{{confirm("a")}, confirms("b", 3)} {
+			_, err = reader.Append(bounded(t, 30*time.Second), events...)
+			require.ErrorIs(t, err, nats.ErrPermissionViolation)
+			require.ErrorContains(t, err, "the NATS user may not do this")
+		}
+		_, err = all.Append(bounded(t, 10*time.Second), confirmOf("flink", "c"))
+		require.NoError(t, err)
+		followGroup(t, reader, "flink").requireIDs("c", "current")
 	})
-	require.NoError(t, err)
-	srv.Start()
-	t.Cleanup(func() { srv.Shutdown(); srv.WaitForShutdown() })
-	require.True(t, srv.ReadyForConnections(30*time.Second))
-	address := srv.Addr().String()
-	all := open(t, Options{URL: "nats://all:x@" + address, MaxBytes: 64 << 20})
-	reader := open(t, Options{URL: "nats://reader:x@" + address, Existing: true})
-	for _, events := range [][]journal.Event{{confirm("a")}, confirms("b", 3)} {
-		_, err = reader.Append(bounded(t, 30*time.Second), events...)
-		require.ErrorIs(t, err, nats.ErrPermissionViolation)
-		require.ErrorContains(t, err, "the NATS user may not do this")
-	}
-	_, err = all.Append(bounded(t, 10*time.Second), confirmOf("flink", "c"))
-	require.NoError(t, err)
-	followGroup(t, reader, "flink").requireIDs("c", "current")
 }

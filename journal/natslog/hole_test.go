@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -66,8 +67,7 @@ func TestFollowStopsAtHole(t *testing.T) {
 		{"all", []uint64{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 0, nil, "1 to 10 are missing"},
 		{"at the end", []uint64{10}, 8, []uint64{8, 9}, "10 to 10 are missing"},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Run(t, c.name, func(t *testing.T) {
 			l := openWithHole(t, c.lost...)
 			got, err := followAll(t, l, c.from)
 			require.ErrorIs(t, err, journal.ErrHole)
@@ -110,13 +110,14 @@ func TestFollowAfterEnd(t *testing.T) {
 }
 
 func TestStreamGone(t *testing.T) {
-	t.Parallel()
-	js, opts := external(t)
-	l := open(t, opts)
-	require.NoError(t, js.DeleteStream(t.Context(), Name))
-	_, err := followAll(t, l, 1)
-	require.ErrorIs(t, err, journal.ErrHole)
-	require.ErrorContains(t, err, "gone as a whole")
+	virtual.Test(t, func(t *testing.T) {
+		js, opts := external(t)
+		l := open(t, opts)
+		require.NoError(t, js.DeleteStream(t.Context(), Name))
+		_, err := followAll(t, l, 1)
+		require.ErrorIs(t, err, journal.ErrHole)
+		require.ErrorContains(t, err, "gone as a whole")
+	})
 }
 
 func TestFollowReturnsError(t *testing.T) {

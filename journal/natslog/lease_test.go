@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -64,65 +65,56 @@ func TestReleasedLeaseIsFree(t *testing.T) {
 // An instance that is cut off has a successor soon after the end of its lease,
 // and has stopped relying on the lease by then.
 func TestLeaseExpiresWhenCutOff(t *testing.T) {
-	for name, urls := range map[string]func(t *testing.T) (first string, all string, replicas int){
-		"one node": func(t *testing.T) (string, string, int) {
-			server, url := natsenv.Server(t)
-			return server.Addr().String(), url, 1
-		},
-		"three nodes": func(t *testing.T) (string, string, int) {
-			nodes := natsenv.Cluster(t, 3)
-			return nodes.Node("n1").Addr().String(), nodes.URL(), 3
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			address, url, replicas := urls(t)
-			proxy := testenv.NewTCPProxy(t, address)
-			nc, err := nats.Connect("nats://"+proxy.Addr(), nats.NoReconnect()) // it must not connect past the proxy
-			require.NoError(t, err)
-			t.Cleanup(nc.Close)
-			js, err := jetstream.New(nc)
-			require.NoError(t, err)
-			other := open(t, Options{URL: url, MaxBytes: 64 << 20, Replicas: replicas, Instance: "other"})
-			ctx := bounded(t, time.Minute)
-			lease, successor := &Lease{js: js, holder: "cut", ttl: testTTL, replicas: replicas}, other.NewLease(testTTL)
-			held, err := lease.Acquire(ctx)
-			require.NoError(t, err)
-			proxy.Cut()
-			start := time.Now()
-			_, err = successor.Acquire(ctx)
-			require.NoError(t, err)
-			require.Less(t, time.Since(start), 10*testTTL)
-			require.False(t, lease.IsCertain())
-			<-held.Done()
-			require.ErrorIs(t, context.Cause(held), ErrLeaseLost)
-			release(t, successor)
-		})
-	}
+	natsenv.EachSize(t, func(t *testing.T, replicas int) {
+		url := natsenv.URLs(t, replicas)
+		proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
+		nc, err := natsenv.Connect("nats://"+proxy.Addr(), nats.NoReconnect()) // it must not connect past the proxy
+		require.NoError(t, err)
+		t.Cleanup(nc.Close)
+		js, err := jetstream.New(nc)
+		require.NoError(t, err)
+		other := open(t, Options{URL: url, MaxBytes: 64 << 20, Replicas: replicas, Instance: "other"})
+		ctx := bounded(t, time.Minute)
+		lease, successor := &Lease{js: js, holder: "cut", ttl: testTTL, replicas: replicas}, other.NewLease(testTTL)
+		held, err := lease.Acquire(ctx)
+		require.NoError(t, err)
+		proxy.Cut()
+		start := time.Now()
+		_, err = successor.Acquire(ctx)
+		require.NoError(t, err)
+		require.Less(t, time.Since(start), 10*testTTL)
+		require.False(t, lease.IsCertain())
+		<-held.Done()
+		require.ErrorIs(t, context.Cause(held), ErrLeaseLost)
+		release(t, successor)
+	})
 }
 
 // A renewal whose answer is lost does not end the lease.
 func TestLeaseSurvivesLostAnswer(t *testing.T) {
-	server, url := natsenv.Server(t)
-	proxy := newLossyProxy(t, server.Addr().String(), "$KV.", "KV_"+LeaseBucket)
-	l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
-	ctx := bounded(t, time.Minute)
-	lease := l.NewLease(10 * time.Second)
-	held, err := lease.Acquire(ctx)
-	require.NoError(t, err)
-	proxy.arm("answer lost")
-
-	other := open(t, Options{URL: url, MaxBytes: 64 << 20})
-	bucket, err := other.js.KeyValue(ctx, LeaseBucket)
-	require.NoError(t, err)
-	wait.Until(t, "the lease is renewed", func() bool {
-		entry, err := bucket.Get(ctx, leaseKey)
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		proxy := newLossyProxy(t, natsenv.Address(url), "$KV.", "KV_"+LeaseBucket)
+		l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
+		ctx := bounded(t, time.Minute)
+		lease := l.NewLease(10 * time.Second)
+		held, err := lease.Acquire(ctx)
 		require.NoError(t, err)
-		require.Contains(t, string(entry.Value()), "journald ")
-		return entry.Revision() >= 8
+		proxy.arm("answer lost")
+
+		other := open(t, Options{URL: url, MaxBytes: 64 << 20})
+		bucket, err := other.js.KeyValue(ctx, LeaseBucket)
+		require.NoError(t, err)
+		wait.Until(t, "the lease is renewed", func() bool {
+			entry, err := bucket.Get(ctx, leaseKey)
+			require.NoError(t, err)
+			require.Contains(t, string(entry.Value()), "journald ")
+			return entry.Revision() >= 8
+		})
+		require.True(t, proxy.fired())
+		require.NoError(t, held.Err())
+		release(t, lease)
 	})
-	require.True(t, proxy.fired())
-	require.NoError(t, held.Err())
-	release(t, lease)
 }
 
 // The lease is in memory: after a restart of the server the holder has lost it,
@@ -167,41 +159,45 @@ func TestLeaseMisuse(t *testing.T) {
 // A long lease bears a holder that misses its renewals. One that is gone is
 // replaced long before the lease would expire.
 func TestLeaseOfSlowAndOfDeadHolder(t *testing.T) {
-	const ttl = 10 * time.Minute
-	_, url := natsenv.Server(t)
-	holder, standby := open(t, Options{URL: url, MaxBytes: 64 << 20}), open(t, Options{URL: url, MaxBytes: 64 << 20})
-	renewing, stopRenewing := context.WithCancel(t.Context())
-	defer stopRenewing()
-	_, err := holder.NewLease(ttl).Acquire(renewing)
-	require.NoError(t, err)
-	stopRenewing()
+	virtual.Test(t, func(t *testing.T) {
+		const ttl = 10 * time.Minute
+		_, url := natsenv.Server(t)
+		holder, standby := open(t, Options{URL: url, MaxBytes: 64 << 20}), open(t, Options{URL: url, MaxBytes: 64 << 20})
+		renewing, stopRenewing := context.WithCancel(t.Context())
+		defer stopRenewing()
+		_, err := holder.NewLease(ttl).Acquire(renewing)
+		require.NoError(t, err)
+		stopRenewing()
 
-	lease := standby.NewLease(ttl)
-	_, err = lease.Acquire(bounded(t, 2*abandonedAfter))
-	require.ErrorIs(t, err, context.DeadlineExceeded)
+		lease := standby.NewLease(ttl)
+		_, err = lease.Acquire(bounded(t, 2*abandonedAfter))
+		require.ErrorIs(t, err, context.DeadlineExceeded)
 
-	closeLog(t, holder)
-	_, err = lease.Acquire(bounded(t, time.Minute))
-	require.NoError(t, err)
-	release(t, lease)
+		closeLog(t, holder)
+		_, err = lease.Acquire(bounded(t, time.Minute))
+		require.NoError(t, err)
+		release(t, lease)
+	})
 }
 
 func TestLeaseIsInDoubtLongBeforeItEnds(t *testing.T) {
-	server, _ := natsenv.Server(t)
-	proxy := testenv.NewTCPProxy(t, server.Addr().String())
-	l, err := Open(t.Context(), Options{URL: "nats://" + proxy.Addr(), MaxBytes: 16 << 20})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, l.Close(t.Context())) }()
-	lease := l.NewLease(time.Hour)
-	held, err := lease.Acquire(t.Context())
-	require.NoError(t, err)
-	wait.Until(t, "it is certain", lease.IsCertain)
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
+		l, err := Open(t.Context(), Options{URL: "nats://" + proxy.Addr(), MaxBytes: 16 << 20})
+		require.NoError(t, err)
+		defer func() { require.NoError(t, l.Close(t.Context())) }()
+		lease := l.NewLease(time.Hour)
+		held, err := lease.Acquire(t.Context())
+		require.NoError(t, err)
+		wait.Until(t, "it is certain", lease.IsCertain)
 
-	proxy.Cut()
-	wait.Until(t, "it is in doubt", func() bool { return !lease.IsCertain() })
-	require.NoError(t, held.Err())
-	proxy.Resume()
-	wait.Until(t, "it is certain again", lease.IsCertain)
-	release(t, lease)
-	require.False(t, lease.IsCertain())
+		proxy.Cut()
+		wait.Until(t, "it is in doubt", func() bool { return !lease.IsCertain() })
+		require.NoError(t, held.Err())
+		proxy.Resume()
+		wait.Until(t, "it is certain again", lease.IsCertain)
+		release(t, lease)
+		require.False(t, lease.IsCertain())
+	})
 }

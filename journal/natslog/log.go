@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 	"github.com/leadership-journal/journald/internal/nats/identity"
@@ -351,6 +352,7 @@ func (l *Log) connect(ctx context.Context, url string, more ...nats.Option) (*na
 	var authErrorLogged atomic.Bool
 	opts := append([]nats.Option{
 		nats.Name("journald " + l.opts.Instance),
+		nats.SetCustomDialer(network.Simulated()), // nil keeps the default
 		nats.IgnoreAuthErrorAbort(),
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(100 * time.Millisecond),

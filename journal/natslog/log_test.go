@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -115,12 +116,16 @@ func openThree(tb testing.TB) []*Log {
 	return logs
 }
 
-// testOneAndThreeNodes runs a test on a single server and on a cluster.
+// testOneAndThreeNodes is [natsenv.EachSize] for embedded servers.
 func testOneAndThreeNodes(t *testing.T, test func(t *testing.T, l *Log)) {
 	t.Helper()
-	t.Parallel() // a new cluster mostly waits for its elections
-	t.Run("one node", func(t *testing.T) { test(t, open(t, embedded(t.TempDir()))) })
-	t.Run("three nodes", func(t *testing.T) { test(t, openThree(t)[0]) })
+	natsenv.EachSize(t, func(t *testing.T, nodes int) {
+		if nodes == 1 {
+			test(t, open(t, embedded(t.TempDir())))
+		} else {
+			test(t, openThree(t)[0])
+		}
+	})
 }
 
 // readAll returns all records, from the stream's leader.

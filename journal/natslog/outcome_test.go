@@ -3,7 +3,6 @@ package natslog
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -15,9 +14,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
-	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -31,8 +31,7 @@ func TestUnknownOutcome(t *testing.T) {
 			"one": {1}, "batch": {5}, "shared": {1, 1, 1, 3, 1, 1, 1, 1, 1, 1}, "large": {maxBatch},
 		} {
 			for _, forgets := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s, %s, ids forgotten %t", fault, shape, forgets), func(t *testing.T) {
-					t.Parallel()
+				virtual.Run(t, fmt.Sprintf("%s, %s, ids forgotten %t", fault, shape, forgets), func(t *testing.T) {
 					testUnknownOutcome(t, fault, callers, forgets)
 				})
 			}
@@ -41,8 +40,8 @@ func TestUnknownOutcome(t *testing.T) {
 }
 
 func testUnknownOutcome(t *testing.T, fault string, callers []int, forgets bool) {
-	server, _ := natsenv.Server(t)
-	proxy := newLossyProxy(t, server.Addr().String(), "leadership.", Name)
+	_, url := natsenv.Server(t)
+	proxy := newLossyProxy(t, natsenv.Address(url), "leadership.", Name)
 	l := open(t, Options{URL: "nats://" + proxy.address(), MaxBytes: 64 << 20})
 	ctx := bounded(t, time.Minute)
 	_, err := l.Append(ctx, confirm("before"))
@@ -95,7 +94,7 @@ type lossyProxy struct {
 
 func newLossyProxy(t *testing.T, upstream, subject, stream string) *lossyProxy {
 	t.Helper()
-	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	listener, err := network.Listen(t.Context(), "127.0.0.1:0")
 	require.NoError(t, err)
 	p := &lossyProxy{listener: listener, upstream: upstream, subject: subject, stream: stream}
 	p.serving.Go(p.accept)
@@ -136,7 +135,7 @@ func (p *lossyProxy) accept() {
 		if err != nil {
 			return
 		}
-		server, err := net.Dial("tcp", p.upstream)
+		server, err := network.Via(&net.Dialer{}).Dial("tcp", p.upstream)
 		if err != nil {
 			_ = client.Close()
 			continue
@@ -218,24 +217,26 @@ func TestWrongAcknowledgement(t *testing.T) {
 
 // Without a connection, appends wait until it is back or their context ends.
 func TestAppendWithoutConnection(t *testing.T) {
-	server, _ := natsenv.Server(t)
-	proxy := testenv.NewTCPProxy(t, server.Addr().String())
-	l := open(t, Options{URL: "nats://" + proxy.Addr(), MaxBytes: 64 << 20})
-	_, err := l.Append(bounded(t, 10*time.Second), confirm("a"))
-	require.NoError(t, err)
-	proxy.Cut()
-	_, err = l.Append(bounded(t, 300*time.Millisecond), confirm("b"))
-	require.ErrorIs(t, err, context.DeadlineExceeded)
-	appended := make(chan error, 1)
-	go func() {
-		_, err := l.Append(bounded(t, 30*time.Second), confirm("c"))
-		appended <- err
-	}()
-	_, err = l.Last(bounded(t, 300*time.Millisecond))
-	require.ErrorIs(t, err, context.DeadlineExceeded)
-	proxy.Resume()
-	require.NoError(t, <-appended)
-	require.NoError(t, func() error { _, err := l.Last(bounded(t, 10*time.Second)); return err }())
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
+		l := open(t, Options{URL: "nats://" + proxy.Addr(), MaxBytes: 64 << 20})
+		_, err := l.Append(bounded(t, 10*time.Second), confirm("a"))
+		require.NoError(t, err)
+		proxy.Cut()
+		_, err = l.Append(bounded(t, 300*time.Millisecond), confirm("b"))
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		appended := make(chan error, 1)
+		go func() {
+			_, err := l.Append(bounded(t, 30*time.Second), confirm("c"))
+			appended <- err
+		}()
+		_, err = l.Last(bounded(t, 300*time.Millisecond))
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		proxy.Resume()
+		require.NoError(t, <-appended)
+		require.NoError(t, func() error { _, err := l.Last(bounded(t, 10*time.Second)); return err }())
+	})
 }
 
 func TestOutcomeOf(t *testing.T) {
@@ -291,29 +292,4 @@ func TestRecentExpires(t *testing.T) {
 	now = now.Add(2 * duplicateWindow)
 	r.expire()
 	require.Empty(t, r.sequences)
-}
-
-// A server that has lost the others answers with its own replica, which may be
-// old. The log must reject that.
-func TestAnswerWithoutLeader(t *testing.T) {
-	nodes := natsenv.Cluster(t, 3)
-	l := open(t, Options{URL: nodes.URL(), MaxBytes: 64 << 20, Replicas: 3})
-	_, err := l.Append(bounded(t, time.Minute), confirm("a"))
-	require.NoError(t, err)
-	nodes.StopNode("n2")
-	nodes.StopNode("n3")
-	ctx := bounded(t, time.Minute)
-	wait.For{Every: 50 * time.Millisecond}.Until(t, "the stream has no leader", func() bool { // it notices after ten seconds
-		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
-		defer cancel()
-		answer, err := l.stream.Info(attemptCtx)
-		return err == nil && answer.Cluster.Leader == ""
-	})
-	wait.Until(t, "such an answer comes in time", func() bool { // NATS delays it, in case that a leader answers
-		_, infoErr := l.Info(bounded(t, time.Second))
-		require.Error(t, infoErr)
-		_, lastErr := l.Last(bounded(t, time.Second))
-		require.Error(t, lastErr)
-		return errors.Is(infoErr, errLeaderless) && errors.Is(lastErr, errLeaderless)
-	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -22,52 +23,54 @@ func requestOf(t *testing.T, e journal.Event) *appendRequest {
 
 // Every other event of a commit was stored before, as after an outage.
 func TestRepeatedIDsCostOneCommit(t *testing.T) {
-	t.Parallel()
-	l := open(t, embedded(t.TempDir()))
-	var batch []*appendRequest
-	var stored []journal.Event
-	for i := range 100 {
-		e := confirmOf("flink", fmt.Sprint(i))
-		batch = append(batch, requestOf(t, e))
-		if i%2 == 0 {
-			stored = append(stored, e)
+	virtual.Test(t, func(t *testing.T) {
+		l := open(t, embedded(t.TempDir()))
+		var batch []*appendRequest
+		var stored []journal.Event
+		for i := range 100 {
+			e := confirmOf("flink", fmt.Sprint(i))
+			batch = append(batch, requestOf(t, e))
+			if i%2 == 0 {
+				stored = append(stored, e)
+			}
 		}
-	}
-	_, err := l.Append(t.Context(), stored...)
-	require.NoError(t, err)
+		_, err := l.Append(t.Context(), stored...)
+		require.NoError(t, err)
 
-	l.commit(batch)
-	commits := map[string]bool{}
-	for i, r := range batch {
-		require.NoError(t, r.err)
-		ack := r.acks()[0]
-		require.Equal(t, journal.Ack{Sequence: uint64(1 + i/2 + i%2*50), Duplicate: i%2 == 0}, ack)
-		if !ack.Duplicate {
-			m, err := l.getMessage(t.Context(), ack.Sequence)
-			require.NoError(t, err)
-			commits[m.Header.Get("Nats-Batch-Id")] = true
+		l.commit(batch)
+		commits := map[string]bool{}
+		for i, r := range batch {
+			require.NoError(t, r.err)
+			ack := r.acks()[0]
+			require.Equal(t, journal.Ack{Sequence: uint64(1 + i/2 + i%2*50), Duplicate: i%2 == 0}, ack)
+			if !ack.Duplicate {
+				m, err := l.getMessage(t.Context(), ack.Sequence)
+				require.NoError(t, err)
+				commits[m.Header.Get("Nats-Batch-Id")] = true
+			}
 		}
-	}
-	require.Len(t, commits, 1)
-	require.NotContains(t, commits, "", "they were sent one by one")
+		require.Len(t, commits, 1)
+		require.NotContains(t, commits, "", "they were sent one by one")
+	})
 }
 
 func TestProjectorPassesTheQueue(t *testing.T) {
-	t.Parallel()
-	q := newCommitQueue()
-	q.isSending = true // a commit is in progress
-	for i := range 2 * maxBatch {
-		require.NoError(t, q.add(requestOf(t, confirmOf("flink", fmt.Sprint(i))), nil))
-	}
-	var takeovers []*appendRequest
-	for _, id := range []string{"1", "2"} {
-		r := requestOf(t, journal.Event{ID: id, Source: "projector/a", Group: "_", Data: &journal.Takeover{Instance: "a"}})
-		require.NoError(t, q.add(r, nil))
-		takeovers = append(takeovers, r)
-	}
-	next := q.nextCommit()
-	require.Same(t, takeovers[0], next[0])
-	require.Same(t, takeovers[1], next[1])
+	virtual.Test(t, func(t *testing.T) {
+		q := newCommitQueue()
+		q.isSending = true // a commit is in progress
+		for i := range 2 * maxBatch {
+			require.NoError(t, q.add(requestOf(t, confirmOf("flink", fmt.Sprint(i))), nil))
+		}
+		var takeovers []*appendRequest
+		for _, id := range []string{"1", "2"} {
+			r := requestOf(t, journal.Event{ID: id, Source: "projector/a", Group: "_", Data: &journal.Takeover{Instance: "a"}})
+			require.NoError(t, q.add(r, nil))
+			takeovers = append(takeovers, r)
+		}
+		next := q.nextCommit()
+		require.Same(t, takeovers[0], next[0])
+		require.Same(t, takeovers[1], next[1])
+	})
 }
 
 func TestPassingHealthReportsGatherBehindABacklog(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -43,17 +44,19 @@ func TestLostJournalIsNotReplacedByAnEmptyOne(t *testing.T) {
 }
 
 func TestDirectoryOfAnExternalJournal(t *testing.T) {
-	external := func(dir string) stream.Options {
-		_, url := natsenv.Server(t)
-		return stream.Options{URL: url, MaxBytes: 1 << 20, DataDir: dir}
-	}
-	first := external(t.TempDir())
-	closeLog(t, open(t, first))
-	closeLog(t, open(t, first))
+	virtual.Test(t, func(t *testing.T) {
+		external := func(dir string) stream.Options {
+			_, url := natsenv.Server(t)
+			return stream.Options{URL: url, MaxBytes: 1 << 20, DataDir: dir}
+		}
+		first := external(t.TempDir())
+		closeLog(t, open(t, first))
+		closeLog(t, open(t, first))
 
-	requireRefused(t, embedded(first.DataDir), "nats.url is not set")
-	requireRefused(t, external(first.DataDir), "the servers of nats.url have none")
-	requireRefused(t, external(filled(t, "a", 1)), "the servers of nats.url have none")
+		requireRefused(t, embedded(first.DataDir), "nats.url is not set")
+		requireRefused(t, external(first.DataDir), "the servers of nats.url have none")
+		requireRefused(t, external(filled(t, "a", 1)), "the servers of nats.url have none")
+	})
 }
 
 func TestDamagedRole(t *testing.T) {

@@ -122,3 +122,5 @@ func TestAnyLanguage(t *testing.T) {
 	follow(s, "kill %3", "kill %2")
 	require.Equal(t, 2, strings.Count(s.Run("journald get events shop"), " leave "))
 }
+
+func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster")) }

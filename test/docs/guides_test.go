@@ -74,8 +74,6 @@ func TestSecondServer(t *testing.T) {
 	s.Await("journald get leaders", "demo/web confirmed web-1 …")
 }
 
-func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster")) }
-
 func TestOperations(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, longLease)

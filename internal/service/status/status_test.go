@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -25,7 +26,7 @@ import (
 
 func connect(t *testing.T, url string, options ...nats.Option) jetstream.JetStream {
 	t.Helper()
-	conn, err := nats.Connect(url, options...)
+	conn, err := natsenv.Connect(url, options...)
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)
 	js, err := jetstream.New(conn)
@@ -96,33 +97,34 @@ func concerns(r status.Report) map[string]string {
 }
 
 func TestInstancesFindEachOther(t *testing.T) {
-	t.Parallel()
-	_, url := natsenv.Server(t)
-	createStreams(t, connect(t, url), 1)
-	a, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "a"}, status.Progress{Applied: 7, Epoch: 3})
-	ofB := connect(t, url)
-	run(t, status.Options{JetStream: ofB, Instance: "b"}, status.Progress{Active: true, Applied: 9, Epoch: 3})
-	// c has not noticed that it was deposed.
-	_, stopC := run(t, status.Options{JetStream: connect(t, url), Instance: "c"}, status.Progress{Active: true, Applied: 2, Epoch: 1})
-	await(t, a, func(c require.TestingT, r status.Report) {
-		require.Equal(c, []api.Member{
-			{Name: "a", Reachable: true, Version: "v2", Applied: new(uint64(7))},
-			{Name: "b", Reachable: true, Version: "v2", Applied: new(uint64(9)), Active: true},
-			{Name: "c", Reachable: true, Version: "v2", Applied: new(uint64(2))},
-		}, r.Members)
-		require.Len(c, r.Streams, 3, "buckets that don't exist are left out")
-		require.Equal(c, []api.Copy{{Server: "n1", State: api.CopyLeader, Lag: new(uint64)}}, r.Streams[0].Copies)
-		require.Equal(c, api.True, r.Renewable)
-		require.Empty(c, concerns(r))
-	})
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		createStreams(t, connect(t, url), 1)
+		a, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "a"}, status.Progress{Applied: 7, Epoch: 3})
+		ofB := connect(t, url)
+		run(t, status.Options{JetStream: ofB, Instance: "b"}, status.Progress{Active: true, Applied: 9, Epoch: 3})
+		// c has not noticed that it was deposed.
+		_, stopC := run(t, status.Options{JetStream: connect(t, url), Instance: "c"}, status.Progress{Active: true, Applied: 2, Epoch: 1})
+		await(t, a, func(c require.TestingT, r status.Report) {
+			require.Equal(c, []api.Member{
+				{Name: "a", Reachable: true, Version: "v2", Applied: new(uint64(7))},
+				{Name: "b", Reachable: true, Version: "v2", Applied: new(uint64(9)), Active: true},
+				{Name: "c", Reachable: true, Version: "v2", Applied: new(uint64(2))},
+			}, r.Members)
+			require.Len(c, r.Streams, 3, "buckets that don't exist are left out")
+			require.Equal(c, []api.Copy{{Server: "n1", State: api.CopyLeader, Lag: new(uint64)}}, r.Streams[0].Copies)
+			require.Equal(c, api.True, r.Renewable)
+			require.Empty(c, concerns(r))
+		})
 
-	stopC()
-	ofB.Conn().Close()
-	await(t, a, func(c require.TestingT, r status.Report) {
-		require.Equal(c, []api.Member{{Name: "b"}}, r.Members[1:], "c has left in order, b has not")
-		require.Equal(c, api.False, r.Active)
-		require.Contains(c, concerns(r)["members"], "warning: 1 of 2 reachable; start b again")
-		require.Contains(c, concerns(r)["active"], "critical: no instance is active since ")
+		stopC()
+		ofB.Conn().Close()
+		await(t, a, func(c require.TestingT, r status.Report) {
+			require.Equal(c, []api.Member{{Name: "b"}}, r.Members[1:], "c has left in order, b has not")
+			require.Equal(c, api.False, r.Active)
+			require.Contains(c, concerns(r)["members"], "warning: 1 of 2 reachable; start b again")
+			require.Contains(c, concerns(r)["active"], "critical: no instance is active since ")
+		})
 	})
 }
 
@@ -173,62 +175,30 @@ func TestRemovedMemberThatRuns(t *testing.T) {
 	})
 }
 
-func TestLossOfServers(t *testing.T) {
-	t.Parallel()
-	cluster := natsenv.Cluster(t, 3)
-	js := connect(t, cluster.Node("n1").ClientURL())
-	createStreams(t, js, 3)
-	s, _ := run(t, status.Options{JetStream: js, Instance: "a", Replicas: 3}, status.Progress{})
-	patient, _ := run(t, status.Options{JetStream: js, Instance: "b", Replicas: 3, Grace: time.Hour}, status.Progress{})
-	await(t, s, func(c require.TestingT, r status.Report) {
-		require.Equal(c, 3, r.Streams[0].Reachable())
-		require.NotContains(c, concerns(r), "copies")
-	})
-
-	cluster.StopNode("n3")
-	await(t, s, func(c require.TestingT, r status.Report) {
-		require.Contains(c, r.Streams[0].Copies, api.Copy{Server: "n3", State: api.CopyAway})
-		require.Equal(c, "warning: for the journal and its buckets, 2 of 3 copies are reachable", concerns(r)["copies"])
-		require.Equal(c, api.True, r.Renewable)
-	})
-
-	cluster.StopNode("n2")
-	await(t, s, func(c require.TestingT, r status.Report) {
-		require.Empty(c, r.Streams[0].Copies)
-		require.Equal(c, api.Unknown, r.Active, "the others may have a majority")
-		require.Contains(c, concerns(r)["copies"], "no leader with a majority")
-		require.Contains(c, concerns(r)["leases"], "critical: none can be renewed")
-	})
-	await(t, patient, func(c require.TestingT, r status.Report) {
-		require.Equal(c, api.Unknown, r.Renewable)
-		require.NotContains(c, concerns(r), "leases", "it may be an election")
-		require.NotContains(c, concerns(r), "active")
-	})
-}
-
 func TestDeniedSubjectsAreNoFault(t *testing.T) {
-	t.Parallel()
-	denied := []string{"journald.members", "$KV.alive.probe", "$JS.API.STREAM.INFO.KV_observers"}
-	_, url := natsenv.Server(t, func(o *server.Options) {
-		o.Users = []*server.User{{Username: "u", Password: "p", Permissions: &server.Permissions{
-			Publish: &server.SubjectPermission{Deny: denied},
-		}}}
-	})
-	var denials atomic.Int32
-	js := connect(t, url, nats.UserInfo("u", "p"),
-		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) { denials.Add(1) }))
-	_, err := createStreams(t, js, 1).PutString(t.Context(), "projector", "b TOKEN")
-	require.NoError(t, err)
+	virtual.Test(t, func(t *testing.T) {
+		denied := []string{"journald.members", "$KV.alive.probe", "$JS.API.STREAM.INFO.KV_observers"}
+		_, url := natsenv.Server(t, func(o *server.Options) {
+			o.Users = []*server.User{{Username: "u", Password: "p", Permissions: &server.Permissions{
+				Publish: &server.SubjectPermission{Deny: denied},
+			}}}
+		})
+		var denials atomic.Int32
+		js := connect(t, url, nats.UserInfo("u", "p"),
+			nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) { denials.Add(1) }))
+		_, err := createStreams(t, js, 1).PutString(t.Context(), "projector", "b TOKEN")
+		require.NoError(t, err)
 
-	s, _ := run(t, status.Options{JetStream: js, Instance: "a"}, status.Progress{Acting: "b"})
-	await(t, s, func(c require.TestingT, r status.Report) {
-		require.Len(c, r.Streams, 3)
-		require.Equal(c, api.True, r.Active)
-		require.Equal(c, api.Unknown, r.Renewable)
-		require.Empty(c, concerns(r))
-		require.GreaterOrEqual(c, int(denials.Load()), len(denied))
+		s, _ := run(t, status.Options{JetStream: js, Instance: "a"}, status.Progress{Acting: "b"})
+		await(t, s, func(c require.TestingT, r status.Report) {
+			require.Len(c, r.Streams, 3)
+			require.Equal(c, api.True, r.Active)
+			require.Equal(c, api.Unknown, r.Renewable)
+			require.Empty(c, concerns(r))
+			require.GreaterOrEqual(c, int(denials.Load()), len(denied))
+		})
+		require.EqualValues(t, len(denied), denials.Load(), "each subject is tried once")
 	})
-	require.EqualValues(t, len(denied), denials.Load(), "each subject is tried once")
 }
 
 func TestProbeIsNoCandidate(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // Lossy is a JetStream client that drops one chosen API request, to test how
@@ -49,8 +51,8 @@ func (l *Lossy) Lose(nth int64) { l.remaining.Store(nth) }
 func (l *Lossy) Lost() bool { return l.remaining.Load() <= 0 }
 
 // Dial implements [nats.CustomDialer].
-func (l *Lossy) Dial(network, address string) (net.Conn, error) {
-	conn, err := net.DialTimeout(network, address, 5*time.Second)
+func (l *Lossy) Dial(protocol, address string) (net.Conn, error) {
+	conn, err := network.Via(&net.Dialer{Timeout: 5 * time.Second}).Dial(protocol, address)
 	if err != nil {
 		return nil, err
 	}

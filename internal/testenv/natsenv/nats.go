@@ -11,11 +11,15 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -41,7 +45,21 @@ func Server(tb testing.TB, configure ...func(*server.Options)) (*server.Server, 
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { stopNode(node) })
+	if options.DontListen {
+		return node, clientURLs(options)
+	}
 	return node, node.ClientURL()
+}
+
+// Connect is [nats.Connect] for tests in real or virtual time.
+func Connect(url string, options ...nats.Option) (*nats.Conn, error) {
+	return nats.Connect(url, append([]nats.Option{nats.SetCustomDialer(network.Simulated())}, options...)...)
+}
+
+// Address returns the host:port of the first server in a list of URLs.
+func Address(urls string) string {
+	first, _, _ := strings.Cut(urls, ",")
+	return strings.TrimPrefix(first, "nats://")
 }
 
 // Nodes is a cluster of NATS servers in this process, named n1, n2 and so
@@ -225,6 +243,7 @@ func clientURLs(nodes ...*server.Options) string {
 }
 
 func startNode(options *server.Options) (*server.Server, error) {
+	options.DontListen = network.Simulated() != nil
 	node, err := server.NewServer(options.Clone())
 	if err != nil {
 		return nil, fmt.Errorf("making NATS server %s: %w", options.ServerName, err)
@@ -235,7 +254,36 @@ func startNode(options *server.Options) (*server.Server, error) {
 		return nil, fmt.Errorf("NATS server %s took no connections within %s",
 			options.ServerName, natsReadyTimeout)
 	}
+	if options.DontListen {
+		if options.Port, err = listenInMemory(node, max(options.Port, 0)); err != nil {
+			stopNode(node)
+			return nil, err
+		}
+	}
 	return node, nil
+}
+
+// listenInMemory takes the place of a server's socket in virtual time. It
+// returns the port, which it chooses if that is 0.
+func listenInMemory(node *server.Server, port int) (int, error) {
+	listener, err := network.Simulated().Listen(net.JoinHostPort(loopback, strconv.Itoa(port)))
+	if err != nil {
+		return 0, err
+	}
+	go func() {
+		node.WaitForShutdown()
+		_ = listener.Close() // it is open
+	}()
+	go func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			if conn, err := node.InProcessConn(); err != nil {
+				_ = client.Close() // the server is stopping
+			} else {
+				virtual.Join(client, conn)
+			}
+		}
+	}()
+	return listener.Addr().(*net.TCPAddr).Port, nil
 }
 
 // stopNode shuts a node down and waits until its store is closed, so that the
@@ -246,4 +294,7 @@ func stopNode(node *server.Server) {
 	}
 	node.Shutdown()
 	node.WaitForShutdown()
+	if network.Simulated() != nil {
+		synctest.Wait() // for the end of its listener
+	}
 }

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build servers && unix
 
 // Package audit_test measures the speed and memory use of the journald binary
 // when it reads long exported journals.

@@ -1,3 +1,5 @@
+//go:build servers
+
 // Package forget_test shows that journald stays the same size while components come and go (rule Forget).
 package forget_test
 

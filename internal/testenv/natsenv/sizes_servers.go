@@ -1,0 +1,5 @@
+//go:build servers
+
+package natsenv
+
+const withClusters = true

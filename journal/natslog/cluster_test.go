@@ -1,0 +1,83 @@
+//go:build servers
+
+package natslog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+)
+
+func TestPeersOfStream(t *testing.T) {
+	peers, err := openThree(t)[0].streamPeers(bounded(t, time.Minute))
+	require.NoError(t, err)
+	require.ElementsMatch(t, []string{"n0", "n1", "n2"}, peers)
+	_, opts := external(t)
+	peers, err = open(t, opts).streamPeers(bounded(t, time.Minute))
+	require.NoError(t, err)
+	require.Equal(t, []string{"n1"}, peers)
+}
+
+// A server that has lost the others answers with its own replica, which may be
+// old. The log must reject that.
+func TestAnswerWithoutLeader(t *testing.T) {
+	nodes := natsenv.Cluster(t, 3)
+	l := open(t, Options{URL: nodes.URL(), MaxBytes: 64 << 20, Replicas: 3})
+	_, err := l.Append(bounded(t, time.Minute), confirm("a"))
+	require.NoError(t, err)
+	nodes.StopNode("n2")
+	nodes.StopNode("n3")
+	ctx := bounded(t, time.Minute)
+	wait.For{Every: 50 * time.Millisecond}.Until(t, "the stream has no leader", func() bool { // it notices after ten seconds
+		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		answer, err := l.stream.Info(attemptCtx)
+		return err == nil && answer.Cluster.Leader == ""
+	})
+	wait.Until(t, "such an answer comes in time", func() bool { // NATS delays it, in case that a leader answers
+		_, infoErr := l.Info(bounded(t, time.Second))
+		require.Error(t, infoErr)
+		_, lastErr := l.Last(bounded(t, time.Second))
+		require.Error(t, lastErr)
+		return errors.Is(infoErr, errLeaderless) && errors.Is(lastErr, errLeaderless)
+	})
+}
+
+// A deleted consumer or a new leader interrupts the subscription. Every record
+// must arrive once.
+func TestFollowGroupResumes(t *testing.T) {
+	for name, interrupt := range map[string]func(t *testing.T, l *Log){
+		"consumer deleted": deleteConsumers,
+		"leader changes": func(t *testing.T, l *Log) {
+			_, err := l.nc.RequestWithContext(bounded(t, 10*time.Second), "$JS.API.STREAM.LEADER.STEPDOWN."+Name, nil)
+			require.NoError(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := openThree(t)[0]
+			g := followGroup(t, l, "flink")
+			g.requireIDs("current")
+			for round := range 2 {
+				var want []string
+				for n := range 20 {
+					id := fmt.Sprintf("%d-%d", round, n)
+					want = append(want, id)
+					_, err := l.Append(bounded(t, time.Minute), confirmOf("flink", id), confirmOf("other", id))
+					require.NoError(t, err)
+					if n == 10 {
+						interrupt(t, l)
+					}
+				}
+				g.requireIDs(want...)
+			}
+		})
+	}
+}
