@@ -150,17 +150,15 @@ func TestInvalidKeysAreIgnored(t *testing.T) {
 }
 
 func TestFollowDetectsLostBucket(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		forEachClusterSize(t, func(t *testing.T, b *alive.Bucket, js jetstream.JetStream) {
-			r := &candidate{t: t, b: b}
-			r.renew()
-			e := startFollow(t, b)
-			e.waitFor("began")
-			require.NoError(t, js.DeleteStream(t.Context(), "KV_alive"))
-			e.waitFor("lost")
-			require.Empty(t, e.waitFor("began"))
-			require.Empty(t, e.waitFor(r.renew()))
-		})
+	forEachClusterSize(t, func(t *testing.T, b *alive.Bucket, js jetstream.JetStream) {
+		r := &candidate{t: t, b: b}
+		r.renew()
+		e := startFollow(t, b)
+		e.waitFor("began")
+		require.NoError(t, js.DeleteStream(t.Context(), "KV_alive"))
+		e.waitFor("lost")
+		require.Empty(t, e.waitFor("began"))
+		require.Empty(t, e.waitFor(r.renew()))
 	})
 }
 

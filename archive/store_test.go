@@ -218,11 +218,12 @@ func TestStoreErrors(t *testing.T) {
 
 // A cluster that has just started drops some requests. They are repeated soon.
 func TestLostRequestsAreRepeated(t *testing.T) {
-	w := newTestArchiveOn(t, stream.Options{Embedded: &stream.Embedded{Dir: t.TempDir(), Listen: "127.0.0.1:0", MaxStore: 1 << 30}})
-	w.append(20)
-	w.saveAt(10, 20)
-	for nth := int64(1); nth <= 12; nth++ {
-		virtual.Run(t, fmt.Sprint(nth), func(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchiveOn(t, stream.Options{URL: natsenv.URLs(t, 1), MaxBytes: 256 << 20})
+		w.append(20)
+		w.saveAt(10, 20)
+		for nth := int64(1); nth <= 12; nth++ {
+			t.Log("losing request", nth)
 			js := natsenv.NewLossy(t, w.log.ClientURL())
 			s, err := archive.New(js, archive.Options{Records: w.log, MaxBytes: 100 << 20, Logger: w.logger})
 			require.NoError(t, err)
@@ -231,8 +232,8 @@ func TestLostRequestsAreRepeated(t *testing.T) {
 			require.NoError(t, err)
 			require.EqualValues(t, 20, v.Sequence())
 			require.True(t, js.Lost() || nth > 8)
-		})
-	}
+		}
+	})
 }
 
 // slowJetStream has objects that can't be read in time, for the first few

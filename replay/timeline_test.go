@@ -275,6 +275,7 @@ func TestSummaryMatchesEntries(t *testing.T) {
 	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		t.Run(name, func(t *testing.T) {
 			records := scenariotest.File(t, file)
+			requireSameFromAView(t, records)
 			emitted := map[string]*Totals{}
 			totalsOf := func(e *Entry) *Totals {
 				if emitted[e.Component] == nil {
@@ -444,32 +445,31 @@ func recordsOf(t *testing.T, text string) []journal.Record {
 	return scenariotest.Text(t, "name: test\n"+text)
 }
 
-// A replay from a view has the totals of one that has read all records before.
-func TestReplayFromAView(t *testing.T) {
-	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
-		records := scenariotest.File(t, file)
-		for _, split := range []int{len(records) / 3, len(records) * 2 / 3} {
-			totals := func(start *view.View, records []journal.Record) []Totals {
-				timeline := NewTimeline(Options{Start: start, From: Position{Sequence: uint64(split) + 1}}) //nolint:gosec // small
-				for i := range records {
-					require.NoError(t, timeline.Add(&records[i]))
-				}
-				summary, err := timeline.End(time.Time{})
-				require.NoError(t, err)
-				return summary.Components
-			}
-			start := view.New()
-			for i := range records[:split] {
-				start.Apply(&records[i])
-			}
-			require.Equal(t, totals(nil, records), totals(start, records[split:]), "%s after record %d", name, split)
-		}
-	}
-}
-
 func addGap(to *Totals, gap *Entry) {
 	to.Gaps++
 	if to.Leaderless += gap.Lasted; gap.Lasted > to.LongestGap {
 		to.LongestGap, to.LongestFrom = gap.Lasted, gap.Since
+	}
+}
+
+// requireSameFromAView checks that a replay from a view has the totals of one
+// that has read all records before.
+func requireSameFromAView(t *testing.T, records []journal.Record) {
+	t.Helper()
+	for _, split := range []int{len(records) / 3, len(records) * 2 / 3} {
+		totals := func(start *view.View, records []journal.Record) []Totals {
+			timeline := NewTimeline(Options{Start: start, From: Position{Sequence: uint64(split) + 1}}) //nolint:gosec // small
+			for i := range records {
+				require.NoError(t, timeline.Add(&records[i]))
+			}
+			summary, err := timeline.End(time.Time{})
+			require.NoError(t, err)
+			return summary.Components
+		}
+		start := view.New()
+		for i := range records[:split] {
+			start.Apply(&records[i])
+		}
+		require.Equal(t, totals(nil, records), totals(start, records[split:]), "after record %d", split)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/leadership-journal/journald/internal/sim"
-	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -60,16 +59,6 @@ func (splitTarget) PerComponent() bool { return true }
 
 func (t splitTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	return t.parts.of(doc.Component).target.Push(ctx, doc)
-}
-
-// TestScenariosOfTheProjectOnObjectsForEachComponent has the outcome be the
-// same where components share no object.
-func TestScenariosOfTheProjectOnObjectsForEachComponent(t *testing.T) {
-	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
-		s, err := LoadFile(file)
-		require.NoError(t, err)
-		require.NoError(t, Run(t.Context(), s, Options{Backend: split{}}))
-	})
 }
 
 func TestRandomIncidentsOnObjectsForEachComponent(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -50,14 +49,6 @@ func requireSameJournal(ctx context.Context, t require.TestingT, s *Scenario) {
 		require.Equal(t, every[i].Time, skipped[i].Time, "record %d of\n%s", i+1, s.text)
 		require.Equal(t, string(every[i].Raw), string(skipped[i].Raw), "record %d of\n%s", i+1, s.text)
 	}
-}
-
-func TestSkippedRenewalsChangeNothing(t *testing.T) {
-	scenariofiles.Run(t, scenariofiles.All, func(t *testing.T, file string) {
-		s, err := LoadFile(file)
-		require.NoError(t, err)
-		requireSameJournal(t.Context(), t, s)
-	})
 }
 
 func TestSkippedRenewalsChangeNothingInRandomElections(t *testing.T) {

@@ -71,13 +71,13 @@ func TestStalledWatcherIsDropped(t *testing.T) {
 // blocks.
 func TestShutdownWithStalledClient(t *testing.T) {
 	for name, path := range map[string]string{"export": "/v1/export", "watch": "/v1/watch?from=seq:1"} {
-		virtual.Run(t, name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			near, far := net.Pipe()
 			l := &pipeListener{near, make(chan net.Conn, 1)}
 			l.conns <- near
 			var hs *http.Server
 			served := make(chan error, 1)
-			virtual.Run(t, "serving", func(t *testing.T) {
+			t.Run("serving", func(t *testing.T) {
 				h := start(t, options{})
 				h.fill()
 				hs = &http.Server{Handler: h.handler, ReadHeaderTimeout: time.Minute}

@@ -184,7 +184,7 @@ func TestMemoryPerComponent(t *testing.T) {
 }
 
 func bytesPerComponent(t *testing.T, targets []journal.Target) uint64 {
-	const components = 100_000
+	const components = 12_500 // the maps are as full as with 100,000
 	v, l := view.New(), newRecordBuilder(targets)
 	apply := func() {
 		for i := range l.records {

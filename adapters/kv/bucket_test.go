@@ -250,9 +250,7 @@ func TestConnectionBreaksDuringBatch(t *testing.T) {
 					require.Equal(t, sequence, l.Sequence, "the write was acknowledged")
 				}
 			}
-			for attempt := pushAll(t, bucket, keys, sequence, true); errors.Join(attempt...) != nil; {
-				attempt = pushAll(t, bucket, keys, sequence, true)
-			}
+			wait.Until(t, "all keys are written", func() bool { return errors.Join(pushAll(t, bucket, keys, sequence, true)...) == nil })
 		}
 	})
 }

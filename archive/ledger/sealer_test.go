@@ -9,7 +9,6 @@ import (
 
 	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
-	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
@@ -138,27 +137,25 @@ func TestLeafTilesAreStoredLast(t *testing.T) {
 // For a short time two instances may be active. They store the same seals as
 // one.
 func TestTwoActiveSealers(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		w := newTestLedger(t)
-		w.appendEvents(300)
-		both := []*sealingRun{}
-		for range 2 {
-			k, err := startSealing(t.Context(), w.newSealer(func(o *ledger.SealerOptions) { o.Within = 1 }))
-			require.NoError(t, err)
-			both = append(both, k)
+	w := newTestLedger(t)
+	w.appendEvents(300)
+	both := []*sealingRun{}
+	for range 2 {
+		k, err := startSealing(t.Context(), w.newSealer(func(o *ledger.SealerOptions) { o.Within = 1 }))
+		require.NoError(t, err)
+		both = append(both, k)
+	}
+	for range 4 {
+		for _, k := range both {
+			require.NoError(t, k.sealUntil(t.Context(), w.log, w.last(), 100))
+			w.checkNewest(300)
 		}
-		for range 4 {
-			for _, k := range both {
-				require.NoError(t, k.sealUntil(t.Context(), w.log, w.last(), 100))
-				w.checkNewest(300)
-			}
-			w.appendEvents(400)
-		}
-		require.NoError(t, both[0].sealUntil(t.Context(), w.log, w.last(), 100))
-		newest := w.checkNewest(1900)
-		require.NoError(t, both[1].sealUntil(t.Context(), w.log, newest.Size, 100), "an older checkpoint changes nothing")
-		require.Equal(t, newest, w.checkNewest(newest.Size))
-	})
+		w.appendEvents(400)
+	}
+	require.NoError(t, both[0].sealUntil(t.Context(), w.log, w.last(), 100))
+	newest := w.checkNewest(1900)
+	require.NoError(t, both[1].sealUntil(t.Context(), w.log, newest.Size, 100), "an older checkpoint changes nothing")
+	require.Equal(t, newest, w.checkNewest(newest.Size))
 }
 
 func TestLostBucketIsRestored(t *testing.T) {
@@ -234,17 +231,15 @@ func TestChangedJournalIsNotSealed(t *testing.T) {
 }
 
 func TestTruncatedJournalIsNotSealed(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		w := newTestLedger(t)
-		w.appendEvents(700)
-		w.seal()
-		var all errorList
-		s := w.newSealer(func(o *ledger.SealerOptions) { o.Log, o.OnDamage = &changedLog{Log: w.log, last: 650}, all.add })
-		_, err := s.Begin(t.Context())
-		require.ErrorIs(t, err, journal.ErrHole)
-		require.ErrorContains(t, err, "651 to 700 are missing, which were sealed")
-		require.Len(t, all, 1)
-	})
+	w := newTestLedger(t)
+	w.appendEvents(700)
+	w.seal()
+	var all errorList
+	s := w.newSealer(func(o *ledger.SealerOptions) { o.Log, o.OnDamage = &changedLog{Log: w.log, last: 650}, all.add })
+	_, err := s.Begin(t.Context())
+	require.ErrorIs(t, err, journal.ErrHole)
+	require.ErrorContains(t, err, "651 to 700 are missing, which were sealed")
+	require.Len(t, all, 1)
 }
 
 func TestSealRejectsMissingRecord(t *testing.T) {

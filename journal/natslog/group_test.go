@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -162,6 +163,7 @@ func TestFollowGroupAfterEnd(t *testing.T) {
 		_, isFinal := errors.AsType[*permanentError](err)
 		require.False(t, isFinal, "a server that lags must end no term")
 
+		virtual.Advance(time.Millisecond)
 		_, err = l.Append(t.Context(), confirmOf("flink", "b"))
 		require.NoError(t, err)
 		err = f.readFromConsumer(t.Context())
@@ -203,18 +205,12 @@ func TestExistingStreamIsNotChanged(t *testing.T) {
 // An append without permission fails at once, and is not repeated.
 func TestAppendWithoutPermission(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		srv, err := server.NewServer(&server.Options{
-			Port: server.RANDOM_PORT, Host: "127.0.0.1", JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true, SyncAlways: true,
-			MaxPayload: 2 * maxMessageSize,
-			Users: []*server.User{{Username: "all", Password: "x"}, {Username: "reader", Password: "x", Permissions: &server.Permissions{
+		_, url := natsenv.Server(t, func(o *server.Options) {
+			o.Users = []*server.User{{Username: "all", Password: "x"}, {Username: "reader", Password: "x", Permissions: &server.Permissions{
 				Publish: &server.SubjectPermission{Deny: []string{subjects}},
-			}}},
+			}}}
 		})
-		require.NoError(t, err)
-		srv.Start()
-		t.Cleanup(func() { srv.Shutdown(); srv.WaitForShutdown() })
-		require.True(t, srv.ReadyForConnections(30*time.Second))
-		address := srv.Addr().String()
+		address := natsenv.Address(url)
 		all := open(t, Options{URL: "nats://all:x@" + address, MaxBytes: 64 << 20})
 		reader := open(t, Options{URL: "nats://reader:x@" + address, Existing: true})
 		for _, events := range [][]journal.Event{{confirm("a")}, confirms("b", 3)} {

@@ -72,7 +72,7 @@ func sources(t *testing.T, root fs.FS) map[string]string {
 		}
 	}
 	require.NoError(t, fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && name != "." && strings.HasPrefix(d.Name(), ".") {
+		if err == nil && d.IsDir() && name != "." && (name == "bin" || strings.HasPrefix(d.Name(), ".")) {
 			return fs.SkipDir
 		}
 		if path.Ext(name) == ".go" {

@@ -181,7 +181,7 @@ func TestScenarios(t *testing.T) {
 	s := newShell(t)
 	serve(s)
 	s.Link(root + "scenarios")
-	s.Replace = []string{"GROUP", "demo"}
+	s.Replace = []string{"GROUP", "demo", "scenarios/*", "scenarios/publish"} // make test runs them all
 	s.Follow(page(t, "reference/scenarios"))
 	require.Contains(t, s.Run("cat incident.yaml"), "http://web-1:8080")
 }

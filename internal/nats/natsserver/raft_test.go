@@ -2,12 +2,12 @@ package natsserver
 
 import (
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"go/types"
-	"path/filepath"
+	"os/exec"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -27,11 +27,12 @@ func TestSignaturesOfPrivateMethods(t *testing.T) {
 // serverMethods returns the signatures of the methods of *server.Server, from the
 // source of the version in go.mod.
 func serverMethods(t *testing.T) map[string]string {
-	pkg, err := build.Import(reflect.TypeFor[server.Server]().PkgPath(), "", 0)
+	files, err := exec.CommandContext(t.Context(), "go", "list", "-find", "-f", "{{range .GoFiles}}{{$.Dir}}/{{.}}\n{{end}}",
+		reflect.TypeFor[server.Server]().PkgPath()).Output()
 	require.NoError(t, err)
 	methods := map[string]string{}
-	for _, name := range pkg.GoFiles {
-		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(pkg.Dir, name), nil, parser.SkipObjectResolution)
+	for name := range strings.Lines(string(files)) {
+		file, err := parser.ParseFile(token.NewFileSet(), strings.TrimSpace(name), nil, parser.SkipObjectResolution)
 		require.NoError(t, err)
 		for _, declaration := range file.Decls {
 			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "*Server" {

@@ -27,7 +27,7 @@ import (
 // synctest fails a test that leaves a goroutine behind.
 const linger = 5 * time.Minute
 
-// Test runs a test in virtual time, which begins in the year 2000. The test can
+// Test runs a test in virtual time, which begins at the real one. The test can
 // be neither parallel nor have subtests, but may be a subtest itself.
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
@@ -45,7 +45,9 @@ func Test(t *testing.T, test func(t *testing.T)) {
 
 	defer network.Simulate(nil)
 	defer useTransport(http.DefaultTransport)
+	now := time.Now().Truncate(time.Second)
 	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(now)) // synctest begins in 2000, before the records of all fixtures
 		network.Simulate(&loopback{listeners: map[int]*listener{}})
 		useTransport(&http.Transport{DialContext: network.Simulated().DialContext, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute})
 		t.Cleanup(func() { time.Sleep(linger) })
@@ -57,6 +59,13 @@ func Test(t *testing.T, test func(t *testing.T)) {
 func Run(t *testing.T, name string, test func(t *testing.T)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { Test(t, test) })
+}
+
+// Advance lets time pass in a [Test], and returns when all goroutines wait.
+// Work alone takes no time there, so two steps otherwise have the same date.
+func Advance(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
 }
 
 // HTTPServer is [httptest.NewServer] for tests in real or virtual time. The end
