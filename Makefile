@@ -22,6 +22,17 @@ RELEASES := d4b58ec bca89ea 0f9ede49
 # Version and revision are in the binary if there is a commit.
 STAMP := $(shell git rev-parse --verify --quiet HEAD >/dev/null 2>&1 && echo true || echo false)
 
+# All targets compile alike, so that they share one build cache, also with the sources of
+# a release and with other clones. No program that make builds keeps its debug information.
+SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
+ifeq ($(findstring $(SHARED_FLAGS),$(GOFLAGS)),)
+export GOFLAGS := $(strip $(SHARED_FLAGS) $(shell go env GOFLAGS))
+endif
+
+# Without inlining, journald's own packages and their tests compile in half the time.
+NO_INLINING := '-gcflags=github.com/leadership-journal/journald/...=-dwarf=false -l'
+lint compat: export GOFLAGS += $(NO_INLINING)
+
 # Without cgo, so that all machines of one platform can share a build of the linter.
 LINTER := CGO_ENABLED=0 go tool -modfile=tools/go.mod golangci-lint
 
@@ -39,9 +50,11 @@ run: build ### start journald with its own NATS server; the journal is in DATA (
 	@trap : INT; bin/journald serve --data '$(DATA)' || test $$? -eq 130 # after Ctrl-C
 
 # cmd/journald/internal/job/ignored.go has the reason for the tag and for -checklinkname.
+BUILD := CGO_ENABLED=0 go build -buildvcs=$(STAMP) -tags sigactions -ldflags '-s -w -checklinkname=0'
+
 .PHONY: build
 build: ### build bin/journald
-	CGO_ENABLED=0 go build -buildvcs=$(STAMP) -tags sigactions -ldflags '-s -w -checklinkname=0' -o bin/journald ./cmd/journald
+	$(BUILD) -o bin/journald ./cmd/journald
 
 # Packages that test and check the web page. journald needs none of them.
 NODE_PACKAGES := test/integrations/browser/node_modules/.package-lock.json
@@ -149,7 +162,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 go test -tags servers,faults -count 1 -timeout 1h $(RACE) $(TESTFLAGS) ./adapters/zk
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
-	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
+	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -tags servers -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
 	JOURNALD_FAULTS='$(FAULTS)' go test -tags servers,faults -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
 
 .PHONY: interop

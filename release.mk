@@ -23,7 +23,7 @@ precompile:
 .PHONY: test-release
 test-release: ## build a release, and install it in a container (Debian, as root)
 	@test/release/install-tools
-	CGO_ENABLED=0 go test -tags release -vet=off -count=1 -timeout 60m $(TESTFLAGS) ./test/release
+	PLATFORMS='$(PLATFORMS)' CGO_ENABLED=0 go test -tags release -vet=off -count=1 -timeout 60m $(TESTFLAGS) ./test/release
 
 .PHONY: test-emulated
 test-emulated: EMULATED = '$(abspath bin/emulated)' -vet=off -count=1 -timeout 30m $(TESTFLAGS)

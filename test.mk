@@ -9,7 +9,7 @@ test test-%: export JOURNALD_SEED = $(SEED)
 # vet is part of make lint. With each test it would also analyze all dependencies,
 # once more for the race detector. Without the detector there is no cgo either, so
 # that packages compiled by build and lint are reused.
-GOTEST := go test -vet=off -timeout 20m $(TESTFLAGS)
+GOTEST := go test -vet=off -timeout 20m $(NO_INLINING) $(TESTFLAGS)
 PLAINTEST := env CGO_ENABLED=0 $(GOTEST)
 
 # The compiler, the linker and the tests spend a quarter of their time collecting garbage.
@@ -18,31 +18,31 @@ build elector releases chaos-workers test test-race race-packages test-release p
 lint: export GOMEMLIMIT = 3GiB
 
 # Tests start the programs and the plug-ins that were built before them.
-test test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
+test: export JOURNALD_PROGRAM = $(abspath bin/test/journald)
+test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
 test-%: export JOURNALD_ELECTOR = $(abspath bin/elector)
 test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
 # The tests mostly wait, so more packages run at once than a small machine has processors.
 .PHONY: test
-test: build ### run the tests that need only Go, in a few minutes
+test: ### run the tests that need only Go, in a few minutes
 	@echo 'Testing. Only failures are shown, and bin/test.log has all.'
-	@bin/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
+	@$(BUILD) $(NO_INLINING) -o bin/test/journald ./cmd/journald
+	@bin/test/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
 	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
-	@{ failed=0; \
-		$(PLAINTEST) -p 8 ./... || failed=1; \
-		(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
-		exit $$failed; \
-	} 2>&1 | tee -a bin/test.log | \
+	@$(PLAINTEST) -p 8 ./... 2>&1 | tee -a bin/test.log | \
 		awk '/^ok / {n++; next} !/^(\?|go: downloading) / {print} END {print n+0, "packages passed."}'
-	@echo 'make test-all adds the linter, the race detector, real servers (Kubernetes, ZooKeeper, Flink, Druid,'
-	@echo 'Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
+	@echo 'make test-all adds the linter, the race detector, clusters, real servers (Kubernetes, ZooKeeper,'
+	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
 
 .PHONY: test-all
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
 	@$(MAKE) --no-print-directory test-rest
 
 # Faults and chaos mostly wait. The linter and the compiler get the time that they leave.
+# Each platform of a release compiles all dependencies again, so only make test-release has all six.
 .PHONY: test-rest
+test-rest: export PLATFORMS = linux/$(shell go env GOARCH) windows/arm64
 test-rest: testenv
 	@$(MAKE) --no-print-directory test-servers
 	@chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
@@ -65,11 +65,12 @@ test-servers: testenv build elector releases race-packages ## run the tests on r
 # This compiles before any lease runs.
 .PHONY: race-packages
 race-packages:
-	@go list -export -test -deps -tags servers $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null
+	@go list -export -test -deps -tags servers $(NO_INLINING) $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null
 
 .PHONY: test-processes
 test-processes: build elector java
 	@failed=0; \
+	(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
 	test/select servers none ./test/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
 	test/select servers 'none servers,race' $(call OUTSIDE_TEST,servers) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed

@@ -17,7 +17,8 @@ import (
 // maxProgramSize was the size of the program before it had a release build.
 const maxProgramSize = 56_000_000
 
-// testPlatforms inspects the files of all platforms without running them.
+// testPlatforms inspects the files of the release without running them. It has
+// all platforms, unless PLATFORMS names some.
 func testPlatforms(t *testing.T, checkout *docpage.Shell) {
 	require.Equal(t, checkout.Run("ls dist | grep -v checksums.txt | sort"),
 		checkout.Run("cd dist && sha256sum --check checksums.txt | cut -d : -f 1 | sort"))
@@ -34,6 +35,9 @@ func testPlatforms(t *testing.T, checkout *docpage.Shell) {
 		{"windows", "amd64", "^PE32.*console.* x86-64", ""},
 		{"windows", "arm64", "^PE32.*console.* (Aarch64|ARM64)", ""},
 	} {
+		if built := os.Getenv("PLATFORMS"); built != "" && !strings.Contains(built, p.os+"/"+p.arch) {
+			continue
+		}
 		t.Run(p.os+"_"+p.arch, func(t *testing.T) {
 			s := docpage.NewShell(t)
 			release := checkout.Dir + "/dist/leader-journald_0.1.0"

@@ -36,7 +36,7 @@ func newShell(t *testing.T, programs ...string) *docpage.Shell {
 	settings := t.TempDir()
 	s.Env = append(s.Env,
 		"GOENV="+settings+"/go", "GIT_CONFIG_GLOBAL="+settings+"/git", "GOBIN="+s.Dir+"/bin",
-		"GOFLAGS=-trimpath -modcacherw", // so that all builds share their packages
+		"GOFLAGS=-modcacherw "+os.Getenv("GOFLAGS"), // those of make, so that all builds share their packages
 		"MAVEN_OPTS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "+os.Getenv("MAVEN_OPTS"),
 		"MAKEFLAGS=", "IMAGE=team/journald")
 	s.Replace = []string{"_amd64", "_" + runtime.GOARCH, "${VERSION}", "0.1.0"}

@@ -11,7 +11,7 @@ buildah() { command buildah --root "$storage/root" --runroot "$storage/run" --st
 go mod download
 base=$(buildah from scratch)
 buildah add "$base" debian.tar /
-buildah config --env PATH=/usr/local/go/bin:/usr/bin --env GOPATH=/go --env GOPROXY=off "$base"
+buildah config --env PATH=/usr/local/go/bin:/usr/bin --env GOPATH=/go --env GOPROXY=off --env "GOFLAGS=$GOFLAGS" "$base"
 buildah commit --rm "$base" "golang:$(go list -m -f '{{.GoVersion}}' | cut -d . -f 1,2)"
 
 git clone -q . "$storage/context"
