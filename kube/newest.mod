@@ -1,7 +1,7 @@
 // The newest versions, for -modfile. Those of ../go.mod spare CI a second build.
 module github.com/leadership-journal/journald/kube
 
-go 1.26.8
+go 1.26.0
 
 require (
 	github.com/go-logr/logr v1.4.3

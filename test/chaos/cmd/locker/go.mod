@@ -1,6 +1,6 @@
 module github.com/leadership-journal/journald/test/chaos/locker
 
-go 1.26.8
+go 1.26.0
 
 require (
 	github.com/hashicorp/consul/api v1.32.1
