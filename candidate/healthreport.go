@@ -209,6 +209,9 @@ func (r *healthReporter) sendLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		if len(r.pendingReports()) == 0 {
+			continue // the last batch has taken the report that caused this signal
+		}
 
 		var sent []journal.Event
 		acks, err := r.candidate.append(ctx, func() []journal.Event {
