@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,11 +31,32 @@ func (o *runCommand) newClient(connection client.Client, incarnation string) run
 	return runClient{connection, o, incarnation, joined, sync.OnceFunc(func() { close(joined) })}
 }
 
-// Append implements [client.Client]. A job reports the exit code of its command, whatever has stopped that.
+// findEvent returns the first event with data of type D, and its index, or nil and -1.
+func findEvent[D journal.Data](events []journal.Event) (none D, _ int) {
+	for i := range events {
+		if d, ok := events[i].Data.(D); ok {
+			return d, i
+		}
+	}
+	return none, -1
+}
+
+// Append implements [client.Client].
 func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
-	o := c.run
+	for i := range events {
+		c.run.amend(events[i].Data)
+	}
+	acks, err := c.Client.Append(ctx, events...)
+	if join, i := findEvent[*journal.Join](events); join != nil && err == nil && acks[i].Verdict == view.Applied {
+		c.markJoined()
+	}
+	return acks, err
+}
+
+// amend completes an event. A job reports the exit code of its command, whatever has stopped that.
+func (o *runCommand) amend(data journal.Data) {
 	var reason *string
-	switch d := events[0].Data.(type) {
+	switch d := data.(type) {
 	case *journal.Join:
 		d.StopWithin, d.Job, d.OncePer = policy.Duration(o.stopWithin()), o.isJob, policy.Duration(o.oncePer)
 	case *journal.Release:
@@ -47,11 +69,6 @@ func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]clie
 	if outcome := o.jobOutcome.Load(); outcome != nil && reason != nil {
 		*reason = string(*outcome)
 	}
-	acks, err := c.Client.Append(ctx, events...)
-	if _, isJoin := events[0].Data.(*journal.Join); isJoin && err == nil && acks[0].Verdict == view.Applied {
-		c.markJoined()
-	}
-	return acks, err
 }
 
 func (c *runClient) awaitJoin(ctx context.Context) error {
@@ -80,25 +97,26 @@ type managedClient struct {
 
 // Append implements [client.Client].
 func (c *managedClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
-	switch d := events[0].Data.(type) {
-	case *journal.Join:
-		d.Defers, d.Lapsed = true, c.lapsed
-		acks, err := c.runClient.Append(ctx, events...)
-		if err == nil && acks[0].Verdict == view.Stale {
-			if strings.HasPrefix(acks[0].Reason, view.AlreadyRun) {
-				c.run.skip(acks[0].Reason)
+	for i := range events {
+		switch d := events[i].Data.(type) {
+		case *journal.Join:
+			d.Defers, d.Lapsed = true, c.lapsed
+		case *journal.Confirm:
+			if err := c.run.startTurn(); err != nil {
+				return nil, err
 			}
-			c.refuse()
+		case *journal.Release:
+			c.run.turn.update(func(t *turn) { t.isStarting = false })
 		}
-		return acks, err
-	case *journal.Confirm:
-		if err := c.run.startTurn(); err != nil {
-			return nil, err
-		}
-	case *journal.Release:
-		c.run.turn.update(func(t *turn) { t.isStarting = false })
 	}
-	return c.runClient.Append(ctx, events...)
+	acks, err := c.runClient.Append(ctx, events...)
+	if join, i := findEvent[*journal.Join](events); join != nil && err == nil && acks[i].Verdict == view.Stale {
+		if strings.HasPrefix(acks[i].Reason, view.AlreadyRun) {
+			c.run.skip(acks[i].Reason)
+		}
+		c.refuse()
+	}
+	return acks, err
 }
 
 // Follow implements [client.Client]. It ends a run that would wait for ever, because journald does
@@ -147,22 +165,28 @@ type leaseClient struct {
 
 // Append implements [client.Client].
 func (c *leaseClient) Append(ctx context.Context, events ...journal.Event) ([]client.Ack, error) {
-	switch d := events[0].Data.(type) {
-	case *journal.Join:
+	join, _ := findEvent[*journal.Join](events)
+	grant, at := findEvent[*journal.Grant](events)
+	if grant != nil {
+		c.hasWon()
+	}
+	switch {
+	case join != nil:
 		select {
 		case <-c.mayJoin.Done():
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
 		if c.run.cause() != nil && c.run.exit.Load() == nil { // it has ended as a standby, and must replace nobody now
-			return []client.Ack{{Sequence: 1, Verdict: view.Stale}}, nil
+			return slices.Repeat([]client.Ack{{Sequence: 1, Verdict: view.Stale}}, len(events)), nil
 		}
-	case *journal.Grant:
-		c.hasWon()
+	case grant != nil:
 		if err := c.awaitJoin(ctx); err != nil {
 			return nil, err
 		}
-		return c.appendGrant(ctx, *d, events)
+	}
+	if grant != nil {
+		return c.appendGrant(ctx, *grant, events, at)
 	}
 	return c.runClient.Append(ctx, events...)
 }

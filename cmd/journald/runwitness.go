@@ -182,8 +182,8 @@ func (n *namesake) nameSurvivors(trace string) {
 	}
 }
 
-// appendGrant first revokes the previous term, if a witness has released its Lease.
-func (c *leaseClient) appendGrant(ctx context.Context, grant journal.Grant, events []journal.Event) ([]client.Ack, error) {
+// appendGrant first revokes the previous term, if a witness has released its Lease. The grant is events[at].
+func (c *leaseClient) appendGrant(ctx context.Context, grant journal.Grant, events []journal.Event, at int) ([]client.Ack, error) {
 	crashed := c.run.predecessor.Load()
 	if crashed == nil || crashed.Ended == nil || grant.Follows != journal.AnySession {
 		return c.runClient.Append(ctx, events...)
@@ -196,8 +196,8 @@ func (c *leaseClient) appendGrant(ctx context.Context, grant journal.Grant, even
 		return c.runClient.Append(ctx, events...)
 	}
 	grant.Follows = s.Terms[i].Session
-	events = slices.Concat(events[:1], events)
-	events[0].ID, events[0].Time, events[1].Data = uuid.NewString(), crashed.Ended.At, &grant
+	events = slices.Concat(events[at:at+1], events)
+	events[0].ID, events[0].Time, events[at+1].Data = uuid.NewString(), crashed.Ended.At, &grant
 	events[0].Data = &journal.Revoke{Session: grant.Follows, Candidate: crashed.Candidate, Reason: crashed.Ended.Reason}
 	acks, err := c.runClient.Append(ctx, events...)
 	if client.IsPermanent(err) { // an older journald grants no right to that revoke
