@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,6 +17,11 @@ import java.util.function.LongSupplier;
  * Retries do not duplicate them. While journald is unreachable, up to
  * {@link Options.Builder#queueSize} events are buffered; if the queue is full,
  * the oldest are dropped, and the current terms are reported again afterwards.
+ *
+ * <p>Each term needs a new session. A component's session is over once the host
+ * has revoked it, ended it, or reported one that follows it. A late call, such
+ * as a confirmation from another thread, does not open it again. The reporter
+ * remembers the last 10,000 ended sessions.
  *
  * <p>Once it is started, no method throws. A report that journald can't take, such as one without a
  * session, is logged once and dropped; it affects no other. A reason, error or
@@ -83,7 +89,7 @@ public final class Reporter implements AutoCloseable {
         !orEmpty(follows).isEmpty()
             && !follows.equals(session)
             && isUsable("granted", Names.problem("follows", follows, null));
-    report(() -> state.granted(component, session, isNamed ? follows : ""));
+    reportUnlessEnded("granted", () -> state.granted(component, session, isNamed ? follows : ""));
   }
 
   /**
@@ -99,7 +105,7 @@ public final class Reporter implements AutoCloseable {
       refuse("confirmed", "address is " + (address == null ? "null" : "longer than 65,535 bytes"));
       return;
     }
-    report(() -> state.confirmed(component, session, address));
+    reportUnlessEnded("confirmed", () -> state.confirmed(component, session, address));
   }
 
   /**
@@ -136,7 +142,9 @@ public final class Reporter implements AutoCloseable {
 
   /**
    * Reports that a component no longer exists, such as a finished job. This
-   * ends the session and the election, and removes the leader's address.
+   * ends the session and the election, and removes the leader's address. If the
+   * component returns while others still have the session, call
+   * {@link #granted(String, String)} for it.
    */
   public void ended(String component, String session, String reason) {
     if (isTerm("ended", component, session)) {
@@ -194,6 +202,16 @@ public final class Reporter implements AutoCloseable {
     } catch (RuntimeException | LinkageError e) {
       log.warnOnce("bug in the journald client; a report was dropped", e);
     }
+  }
+
+  /** Runs a report that returns false if its session has ended, and logs that. */
+  private void reportUnlessEnded(String method, BooleanSupplier report) {
+    report(
+        () -> {
+          if (!report.getAsBoolean()) {
+            refuse(method, "its session has ended, and a new term needs a new session");
+          }
+        });
   }
 
   private boolean isTerm(String method, String component, String session) {

@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.client;
 
+import io.github.leadershipjournal.client.EndedSessions.End;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -77,6 +78,7 @@ final class ReporterState {
   private final HealthFilter healthFilter = new HealthFilter();
   private final HoldDowns holdDowns;
   private final Map<String, Term> terms = new TreeMap<>(); // by component
+  private final EndedSessions endedSessions = new EndedSessions();
   private final Deque<Yield> yields = new ArrayDeque<>();
   private final Set<String> standingBack = new TreeSet<>(); // components, as the host was told
   private final Map<String, String> orphans = new HashMap<>(); // revoked session by component
@@ -111,33 +113,67 @@ final class ReporterState {
     granted(component, session, "");
   }
 
-  synchronized void granted(String component, String session, String follows) {
-    Term term = terms.get(component);
-    if (term != null && term.session.equals(session)) {
-      return;
+  /**
+   * Begins a term. A component may return under an election that the host
+   * still holds, as a job does that is submitted again.
+   *
+   * @return false if the session has ended
+   */
+  synchronized boolean granted(String component, String session, String follows) {
+    if (endedSessions.contains(component, session)
+        && terms.values().stream().anyMatch(term -> term.session.equals(session))) {
+      endedSessions.remove(component, session, End.COMPONENT_GONE);
     }
-    term = new Term(session, follows);
+    return open(component, session, follows) != null;
+  }
+
+  /**
+   * Returns the term of a session, and begins it if the session is new. Returns
+   * null if the host has ended it. journald's refusal would not be enough,
+   * because {@link #stale} gets around that for every term that is held.
+   */
+  private Term open(String component, String session, String follows) {
+    if (endedSessions.contains(component, session)) {
+      return null;
+    }
+    boolean namesPredecessor = !follows.isEmpty() && !follows.equals(Reporter.UNKNOWN_SESSION);
+    if (namesPredecessor) {
+      endedSessions.add(component, follows, End.LOST);
+    }
+    Term held = terms.get(component);
+    if (held != null) {
+      if (held.session.equals(session)) {
+        return held;
+      }
+      endedSessions.add(component, held.session, End.LOST);
+    }
+    Term term = new Term(session, follows);
     terms.put(component, term);
     holdDowns.cancel(component);
     enqueue(grantEvent(component, term));
-    if (!follows.isEmpty() && !follows.equals(Reporter.UNKNOWN_SESSION)) {
+    if (namesPredecessor) {
       // Its grant may still be underway, and journald refuses that after a revoke.
       enqueue(revokeEvent(component, follows, "expired"));
     }
+    return term;
   }
 
-  synchronized void confirmed(String component, String session, String address) {
-    granted(component, session);
-    Term term = terms.get(component);
-    if (!term.address.equals(address)) {
+  /** Returns false if the session has ended. */
+  synchronized boolean confirmed(String component, String session, String address) {
+    Term term = open(component, session, "");
+    if (term != null && !term.address.equals(address)) {
       term.address = address;
       enqueue(confirmEvent(component, term));
     }
+    return term != null;
   }
 
   synchronized void retrying(String component, String session, String error, long afterMillis) {
-    granted(component, session);
-    terms.get(component).address = ""; // report the next confirmation in any case
+    Term term = open(component, session, "");
+    if (term == null) {
+      return;
+    }
+    term.address = ""; // report the next confirmation in any case
     enqueue(
         newEvent("retry", component)
             .with("session", reported(component, session))
@@ -147,6 +183,9 @@ final class ReporterState {
   }
 
   synchronized void ready(String component, String session, boolean ready, String reason) {
+    if (endedSessions.contains(component, session)) {
+      return;
+    }
     enqueue(
         newEvent("ready", component)
             .with("session", reported(component, session))
@@ -155,6 +194,7 @@ final class ReporterState {
   }
 
   synchronized void revoked(String component, String session, String reason) {
+    endedSessions.add(component, session, End.LOST);
     Event event = revokeEvent(component, reported(component, session), reason);
     Term term = terms.get(component);
     if (term != null && term.session.equals(session)) {
@@ -168,6 +208,11 @@ final class ReporterState {
   }
 
   synchronized void ended(String component, String session, String reason) {
+    if (endedSessions.contains(component, session) && terms.containsKey(component)) {
+      revoked(component, session, reason); // the component lives on in a newer term
+      return;
+    }
+    endedSessions.add(component, session, End.COMPONENT_GONE);
     enqueue(
         newEvent("withdraw", component)
             .with("session", reported(component, session))

@@ -305,6 +305,81 @@ final class ReporterStateTest {
     }
   }
 
+  /** Makes each call for S1 of rest, and expects no event of it, even a minute later. */
+  private void assertStaysEnded(String openTerms) throws Exception {
+    sent();
+    state.confirmed("rest", "S1", "late");
+    state.retrying("rest", "S1", "timeout", 5);
+    state.ready("rest", "S1", true, "");
+    state.granted("rest", "S1", Reporter.UNKNOWN_SESSION);
+    stand(sequence, openTerms, "");
+    now += 60_000;
+    stand(sequence, openTerms, "");
+    state.ready("other", "S9", true, "");
+    assertEquals(Arrays.asList("ready of other"), sent());
+  }
+
+  @Test
+  void aRevokedSessionStaysEnded() throws Exception {
+    state.granted("rest", "S1");
+    state.granted("web", "S1");
+    state.revoked("rest", "S1", "lost");
+    assertStaysEnded(term("web", "S1", 0));
+    state.confirmed("web", "S1", "a");
+    assertEquals(Arrays.asList("confirm of web"), sent(), "it has ended for one component");
+  }
+
+  @Test
+  void aRevokeMayOvertakeItsGrant() throws Exception {
+    state.revoked("rest", "S1", "lost");
+    assertStaysEnded("");
+  }
+
+  @Test
+  void aReplacedSessionStaysEnded() throws Exception {
+    state.granted("rest", "S1");
+    state.granted("rest", "S2");
+    assertStaysEnded(term("rest", "S2", 0));
+    state.ended("rest", "S1", "finished");
+    state.confirmed("rest", "S2", "a");
+    assertEquals(Arrays.asList("revoke of rest", "confirm of rest"), sent());
+  }
+
+  @Test
+  void aFollowedSessionStaysEnded() throws Exception {
+    state.granted("rest", "S2", "S1");
+    assertStaysEnded(term("rest", "S2", 0));
+  }
+
+  @Test
+  void aSessionStaysEndedInARestoredJournal() throws Exception {
+    state.granted("rest", "S1");
+    state.ended("rest", "S1", "finished");
+    state.forgetJournal();
+    assertStaysEnded("");
+  }
+
+  @Test
+  void aComponentReturnsWithAGrantWhileItsElectionIsHeld() throws Exception {
+    state.granted("rest", "S1");
+    state.confirmed("job", "S1", "a");
+    state.ended("job", "S1", "finished");
+    sent();
+    state.confirmed("job", "S1", "late");
+    state.granted("job", "S1");
+    state.confirmed("job", "S1", "b");
+    assertEquals(Arrays.asList("grant of job", "confirm of job"), sent());
+  }
+
+  @Test
+  void remembersOnlyTheNewestEndedSessions() throws Exception {
+    for (int i = 0; i <= EndedSessions.CAPACITY; i++) {
+      state.revoked("job-" + i, "S1", "lost");
+    }
+    assertFalse(state.confirmed("job-1", "S1", "a"));
+    assertTrue(state.confirmed("job-0", "S1", "a"));
+  }
+
   @Test
   void givesWayToALaterLife() throws Exception {
     assertFalse(stand(sequence - 1, "earlier", true, "", ""), "it is from before the join");
