@@ -75,6 +75,8 @@ final class Place implements DruidLeaderSelector.Listener {
 
   private State state = State.WAITING;
   private String session = "";
+  private String firstSession = ""; // of the latch node that led last
+  private int repeats; // further terms of that node
   private Thread starter; // runs becomeLeader; null: nobody does
   private long startedAt;
   private Throwable failure;
@@ -145,9 +147,7 @@ final class Place implements DruidLeaderSelector.Listener {
     } catch (Throwable e) { // an Error would leave a leader that does nothing
       thrown = e;
     }
-    if (began(thrown)) {
-      terms.leads(session());
-    } else {
+    if (!began(thrown)) {
       terms.idles();
     }
   }
@@ -160,7 +160,11 @@ final class Place implements DruidLeaderSelector.Listener {
       state = State.REFUSED;
       return false;
     }
-    session = place.get().term();
+    // An ended session stays ended, so a latch node that leads again needs another.
+    String name = place.get().term();
+    repeats = name.equals(firstSession) ? repeats + 1 : 0;
+    firstSession = name;
+    session = repeats == 0 ? name : name + "." + repeats;
     starter = Thread.currentThread();
     startedAt = System.nanoTime();
     terms.began(session); // before anybody is told that this node leads
@@ -177,6 +181,9 @@ final class Place implements DruidLeaderSelector.Listener {
     }
     failure = thrown;
     state = thrown == null ? State.LEADING : State.FAILED;
+    if (thrown == null) {
+      terms.leads(session); // under the lock, or the end of the term could overtake it
+    }
     return thrown == null;
   }
 

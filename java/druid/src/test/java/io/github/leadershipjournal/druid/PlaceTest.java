@@ -22,6 +22,7 @@ class PlaceTest {
   private Optional<Latch.Member> first =
       Optional.of(new Latch.Member("latch-1", "http://a:8090", 7, 0x2a));
   private Runnable work = () -> {};
+  private Runnable beforeLeads = () -> {};
   private final Place place =
       new Place(new Selector(), new Druid(), () -> first, new Terms(), threads);
 
@@ -109,6 +110,22 @@ class PlaceTest {
     assertEquals(List.of("began 0x7-42", "become", "leads", "ended lost", "stop"), done);
     place.becomeLeader();
     assertTrue(place.leads());
+    assertEquals("0x7-42.1", place.session(), "its first session has ended");
+  }
+
+  @Test
+  void theEndOfATermDoesNotOvertakeItsConfirmation() throws InterruptedException {
+    Thread closer = new Thread(place::close);
+    beforeLeads =
+        () -> {
+          closer.start();
+          while (closer.isAlive() && closer.getState() != Thread.State.BLOCKED) {
+            Thread.onSpinWait();
+          }
+        };
+    place.becomeLeader();
+    closer.join();
+    assertEquals(List.of("began 0x7-42", "become", "leads", "unregister", "ended shutdown"), done);
   }
 
   @Test
@@ -141,6 +158,7 @@ class PlaceTest {
 
     @Override
     public void leads(String session) {
+      beforeLeads.run();
       done.add("leads");
     }
 
