@@ -15,9 +15,10 @@ SCHEDULES ?= 20000
 SEED ?= 1
 TESTFLAGS ?=
 
-# The released commits, the oldest first. Exported Go names stay compatible with each,
-# and tests run their programs.
-RELEASES := d4b58ec bca89ea 0f9ede49
+# The released commits, the oldest first. Exported Go names stay compatible with each.
+RELEASES := d4b58ec bca89ea 0f9ede49 e7ea805c
+# Tests run the programs of these. The others run in make crash and with CHAOS=full.
+RECENT_RELEASES := 0f9ede49 e7ea805c
 
 # Version and revision are in the binary if there is a commit.
 STAMP := $(shell git rev-parse --verify --quiet HEAD >/dev/null 2>&1 && echo true || echo false)
@@ -151,10 +152,12 @@ bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the
 	$(MAKE) bench-cluster
 
 .PHONY: crash
-crash: testenv releases ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
+crash: export ALL_RELEASES = 1
+crash: testenv $(RELEASES:%=bin/journald-%) ## kill journald under load KILLS times (default 200) and replace it ROUNDS times (20); JOURNALD_SEED repeats a run
 	JOURNALD_KILLS='$(KILLS)' JOURNALD_ROUNDS='$(ROUNDS)' go test -tags servers,faults -count 1 -timeout 60m -v \
 		-run '^Test(Kill|Takeover|Frozen|Termination)$$' $(TESTFLAGS) ./test/faults/crash
 	JOURNALD_KILLS='$(KILLS)' JOURNALD_ALL_STEPS=1 go test -tags servers,faults -count 1 -timeout 60m $(TESTFLAGS) ./test/faults/backup
+	go test -tags servers,faults -count 1 -run Released $(TESTFLAGS) ./cmd/journald ./test/faults/crash ./test/faults/run
 
 .PHONY: soak
 soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
@@ -166,7 +169,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_FAULTS='$(FAULTS)' go test -tags servers,faults -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
 
 .PHONY: interop
-interop: testenv ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; CI has the short ones
+interop: testenv releases ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; CI has the short ones
 	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe ./test/faults/run
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -tags servers,faults,interop -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
 	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -tags servers,faults -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime

@@ -125,16 +125,16 @@ CHAOS_DIR ?= $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 2000000
 
 # The release from which an upgrade must end no term.
 CHAOS_RELEASE ?= bin/journald-$(lastword $(RELEASES))
-# The last release whose agents know no batches.
-CHAOS_UNBATCHED := bin/journald-bca89ea
+# The release whose agents join a large group. bca89ea is the last one that knows no batches.
+CHAOS_OLD_AGENT ?= bin/journald-$(if $(filter full,$(CHAOS)),bca89ea,$(firstword $(RECENT_RELEASES)))
 
 .PHONY: chaos
-chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) $(CHAOS_UNBATCHED) ## inject faults into clusters in network namespaces, for five minutes (as root)
+chaos: testenv chaos-workers $(if $(filter bin/journald,$(CHAOS_PROGRAM)),build) $(CHAOS_RELEASE) $(CHAOS_OLD_AGENT) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	@CHAOS_PROGRAM='$(abspath $(CHAOS_PROGRAM))' CHAOS_RELEASE='$(abspath $(CHAOS_RELEASE))' CHAOS_SEED='$(SEED)' \
 		CHAOS_LOSSES='$(CHAOS_LOSSES)' CHAOS_RESTARTS='$(CHAOS_RESTARTS)' CHAOS_ROUNDS='$(CHAOS_ROUNDS)' CHAOS_MIX='$(CHAOS_MIX)' \
 		CHAOS_CARELESS='$(CHAOS_CARELESS)' CHAOS_KILLS='$(CHAOS_KILLS)' \
 		CHAOS_TRUTH='$(CHAOS_TRUTH)' CHAOS_DIR='$(CHAOS_DIR)' CHAOS_WORKER='$(abspath bin/worker)' CHAOS_LOCKER='$(abspath bin/locker)' \
-		CHAOS_UNBATCHED='$(abspath $(CHAOS_UNBATCHED))' \
+		CHAOS_OLD_AGENT='$(abspath $(CHAOS_OLD_AGENT))' \
 		CGO_ENABLED=0 go test -tags chaos -vet=off -count=1 -timeout 12h -v -parallel '$(CHAOS_PARALLEL)' \
 		-run '$(CHAOS_RUN)' $(TESTFLAGS) ./test/chaos
 
@@ -146,7 +146,7 @@ chaos-workers:
 	@CGO_ENABLED=0 go -C test/chaos/cmd/locker build -buildvcs=false -ldflags=-s -o '$(abspath bin/locker)' .
 
 .PHONY: releases
-releases: $(RELEASES:%=bin/journald-%) ## build the released programs, for the tests with them
+releases: $(RECENT_RELEASES:%=bin/journald-%) ## build the programs of the recent releases, for the tests with them
 
 $(RELEASES:%=bin/journald-%): bin/journald-%:
 	@git cat-file -e '$*^{commit}' || { echo 'This clone lacks $*: run git fetch --unshallow.' >&2; exit 1; }

@@ -14,8 +14,9 @@ import (
 // Release is a released journald.
 type Release struct{ Commit, Path string }
 
-// Releases returns the programs of the commits in the Makefile's RELEASES, the oldest
-// first. It fails the test unless `make releases` has built them.
+// Releases returns the programs of the commits in the Makefile's RECENT_RELEASES,
+// or in RELEASES if ALL_RELEASES is set, the oldest first. It fails the test
+// unless they are built.
 func Releases(tb testing.TB) (releases []Release) {
 	tb.Helper()
 	module, err := exec.CommandContext(tb.Context(), "go", "env", "GOMOD").Output()
@@ -23,12 +24,16 @@ func Releases(tb testing.TB) (releases []Release) {
 	root := filepath.Dir(string(module))
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	require.NoError(tb, err)
-	commits := regexp.MustCompile(`(?m)^RELEASES := (\S.*)`).FindStringSubmatch(string(makefile))
-	require.NotNil(tb, commits, "the Makefile sets no RELEASES")
+	list := "RECENT_RELEASES"
+	if os.Getenv("ALL_RELEASES") != "" {
+		list = "RELEASES"
+	}
+	commits := regexp.MustCompile(`(?m)^` + list + ` := (\S.*)`).FindStringSubmatch(string(makefile))
+	require.NotNil(tb, commits, "the Makefile sets no %s", list)
 
 	for commit := range strings.FieldsSeq(commits[1]) {
 		path := filepath.Join(root, "bin", "journald-"+commit)
-		require.FileExists(tb, path, "`make releases` builds it")
+		require.FileExists(tb, path, "`make bin/journald-%s` builds it", commit)
 		releases = append(releases, Release{commit, path})
 	}
 	return releases

@@ -291,10 +291,19 @@ func TestEmptyMembersDoNotOutvoteTheFullOne(t *testing.T) {
 	s.audit()
 }
 
+// A journal of 0.2.0 gets its id in the upgrade, and a later one keeps its own.
 func TestRollingUpgradeGivesOneIdentity(t *testing.T) {
+	t.Parallel()
+	for _, r := range journald.Releases(t) {
+		if knowsRetention(r) { // the others have no archive
+			t.Run(r.Commit, func(t *testing.T) { testRollingUpgradeGivesOneIdentity(t, r) })
+		}
+	}
+}
+
+func testRollingUpgradeGivesOneIdentity(t *testing.T, r journald.Release) {
 	s := newSite(t, 3)
-	releases := journald.Releases(t)
-	s.program = releases[len(releases)-1].Path
+	s.program = r.Path
 	s.start()
 	s.awaitArchived(s.publish(1))
 	s.program = os.Args[0]
