@@ -22,17 +22,27 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// v3 is a copy of files that release 0.2.0 wrote.
-// testdata/v3/write.sh tells what is in them.
-type v3 struct {
+// fixture is a copy of files that a release wrote: v3 is the format of 0.2.0, and
+// v4 that of 0.3.0. The write.sh beside them tells what is in them.
+type fixture struct {
 	config  node.Config
+	id      string         // of the journal, by the archive's mark; v3 has none
 	Summary verify.Summary // by that release's own verify
 }
 
-func unpackV3(t *testing.T, name string) *v3 {
+func withEachFormat(t *testing.T, name string, test func(*testing.T, *fixture)) {
 	t.Parallel()
-	dir, f := t.TempDir(), &v3{}
-	files, err := zip.OpenReader("testdata/v3/" + name)
+	for _, format := range []string{"v3", "v4"} {
+		t.Run(format, func(t *testing.T) {
+			t.Parallel()
+			test(t, unpackFixture(t, filepath.Join("testdata", format), name))
+		})
+	}
+}
+
+func unpackFixture(t *testing.T, folder, name string) *fixture {
+	dir, f := t.TempDir(), &fixture{}
+	files, err := zip.OpenReader(filepath.Join(folder, name))
 	require.NoError(t, err)
 	require.NoError(t, os.CopyFS(dir, files))
 	require.NoError(t, files.Close())
@@ -42,17 +52,25 @@ func unpackV3(t *testing.T, name string) *v3 {
 	require.NoError(t, json.Unmarshal(verified, f))
 
 	f.config.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
-	f.config.Settings, err = config.Load(config.Sources{File: "testdata/v3/journald.yaml", Env: []string{
+	f.config.Settings, err = config.Load(config.Sources{File: filepath.Join(folder, "journald.yaml"), Env: []string{
 		"JOURNALD_LISTEN=127.0.0.1:0",
 		"JOURNALD_DATA=" + filepath.Join(dir, "data"),
 		"JOURNALD_ARCHIVE_LOCATION=" + filepath.Join(dir, "archive"),
 	}})
 	require.NoError(t, err)
+
+	segments, err := node.OpenSegments(&f.config.Settings.Archive, nil)
+	require.NoError(t, err)
+	mark, err := segments.ReadMark(t.Context())
+	require.NoError(t, err)
+	f.id = mark.Journal.ID()
+	require.Equal(t, filepath.Base(folder) == "v3", f.id == "")
 	return f
 }
 
-func TestArchiveOfV3(t *testing.T) {
-	f := unpackV3(t, "archive.zip")
+func TestArchiveOfReleases(t *testing.T) { withEachFormat(t, "archive.zip", testArchive) }
+
+func testArchive(t *testing.T, f *fixture) {
 	settings := &f.config.Settings.Archive
 	got := f.audit(t, settings.Location)
 	require.Equal(t, f.Summary.Root, got.Root)
@@ -71,8 +89,9 @@ func TestArchiveOfV3(t *testing.T) {
 	f.replay(t, settings.Location, v)
 }
 
-func TestDataDirectoryOfV3(t *testing.T) {
-	f := unpackV3(t, "data.zip")
+func TestDataDirectoryOfReleases(t *testing.T) { withEachFormat(t, "data.zip", testDataDirectory) }
+
+func testDataDirectory(t *testing.T, f *fixture) {
 	require.NoError(t, os.Chmod(f.config.Settings.SealKey(), 0o600))
 	n := f.serve(t)
 	require.Positive(t, n.Log.LastCut())
@@ -84,8 +103,9 @@ func TestDataDirectoryOfV3(t *testing.T) {
 	f.replay(t, "http://"+n.Address(), v)
 }
 
-func TestRestoreOfV3(t *testing.T) {
-	f := unpackV3(t, "archive.zip")
+func TestRestoreOfReleases(t *testing.T) { withEachFormat(t, "archive.zip", testRestore) }
+
+func testRestore(t *testing.T, f *fixture) {
 	var restored uint64
 	_, err := node.Restore(t.Context(), f.config, &backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
 	require.NoError(t, err)
@@ -94,13 +114,14 @@ func TestRestoreOfV3(t *testing.T) {
 }
 
 // serve starts a node, and checks that its view follows from all old and new records.
-func (f *v3) serve(t *testing.T) *node.Node {
+func (f *fixture) serve(t *testing.T) *node.Node {
 	n, err := node.Open(t.Context(), f.config)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, n.Close()) })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	require.NoError(t, n.WaitUntilActive(ctx))
+	require.Contains(t, n.Log.Identity(), f.id, "the journal keeps its id")
 
 	live := verify.Claim{By: "the projector"}
 	n.Projector.Read(func(v *view.View) { live.Sequence, live.View = v.Sequence(), v.Hash() })
@@ -110,7 +131,7 @@ func (f *v3) serve(t *testing.T) *node.Node {
 }
 
 // audit replays and verifies a journal from its first record.
-func (f *v3) audit(t *testing.T, location string, claims ...verify.Claim) verify.Summary {
+func (f *fixture) audit(t *testing.T, location string, claims ...verify.Claim) verify.Summary {
 	f.replay(t, location, view.New())
 	records, err := source.Open(location, source.Options{})
 	require.NoError(t, err)
@@ -121,7 +142,7 @@ func (f *v3) audit(t *testing.T, location string, claims ...verify.Claim) verify
 }
 
 // replay brings a view to the release's last record, and expects the release's hash.
-func (f *v3) replay(t *testing.T, location string, v *view.View) {
+func (f *fixture) replay(t *testing.T, location string, v *view.View) {
 	records, err := source.Open(location, source.Options{})
 	require.NoError(t, err)
 	require.NoError(t, records.Each(t.Context(), v.Sequence()+1, func(batch []journal.Record) error {
