@@ -1,0 +1,119 @@
+package backup_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// startWithRetention returns the epoch of an archived term that is yet to be cut.
+func (n *instance) startWithRetention() uint64 {
+	n.keep = keep
+	n.start().elect()
+	pass(3 * interval)
+	require.True(n.t, n.log.HasRetention())
+	epoch := n.elect()
+	pass(2 * time.Minute) // a checkpoint follows
+	return epoch
+}
+
+func TestOldRecordsAreCutAndStayReadable(t *testing.T) {
+	withInstance(t, func(t *testing.T, n *instance) {
+		old := n.startWithRetention()
+		before, err := n.log.Read(t.Context(), old, 1)
+		require.NoError(t, err)
+		young := n.elect()
+		pass(time.Until(before[0].Time.Add(keep - time.Second)))
+		require.Less(t, n.log.LastCut(), old)
+		pass(time.Minute)
+		require.GreaterOrEqual(t, n.state().Cut, old)
+		require.Less(t, n.state().Cut, young)
+
+		after, err := n.log.Read(t.Context(), old, 1)
+		require.NoError(t, err)
+		require.Equal(t, before[0].Event.ID, after[0].Event.ID)
+		n.requireRestorable(young)
+
+		n.stop()
+		n.store.inject(refusing(""))
+		var start *view.View
+		n.adjust = func(o *backup.Options) {
+			start, err = o.Snapshots.View(t.Context(), func(archive.Snapshot) bool { return true })
+		}
+		n.start().elect()
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, start.Sequence(), n.log.LastCut(), "a start does not depend on the archive")
+		_, err = n.log.Read(t.Context(), old, 1)
+		require.ErrorIs(t, err, journal.ErrArchive)
+	})
+}
+
+func TestNothingIsCutWithoutRetention(t *testing.T) {
+	withInstance(t, func(t *testing.T, n *instance) {
+		n.start().elect()
+		pass(keep)
+		require.Zero(t, n.log.LastCut())
+		require.Empty(t, n.state().Fault)
+	})
+}
+
+func TestNothingIsCutWhileTheArchiveFails(t *testing.T) {
+	for name, request := range map[string]string{"unreachable": "", "unreadable": "get tails/"} {
+		t.Run(name, func(t *testing.T) {
+			withInstance(t, func(t *testing.T, n *instance) {
+				epoch := n.startWithRetention()
+				n.store.inject(refusing(request))
+				pass(keep)
+				require.Less(t, n.log.LastCut(), epoch)
+				require.Contains(t, n.state().Fault, errStore.Error())
+				n.store.inject(nil)
+				pass(2 * interval)
+				require.GreaterOrEqual(t, n.log.LastCut(), epoch)
+			})
+		})
+	}
+}
+
+func TestDamagedCopyIsWrittenAgainBeforeTheCut(t *testing.T) {
+	withInstance(t, func(t *testing.T, n *instance) {
+		epoch := n.startWithRetention()
+		n.store.damage("tails/")
+		pass(keep)
+		require.GreaterOrEqual(t, n.log.LastCut(), epoch)
+		require.NoError(t, n.archive().Check(t.Context(), epoch, epoch, func([]journal.Record) error { return nil }))
+	})
+}
+
+func TestRetentionWaitsForInstancesAndCandidates(t *testing.T) {
+	withInstance(t, func(t *testing.T, n *instance) {
+		epoch := n.start().elect()
+		n.stop()
+		var unprepared, absent atomic.Pointer[[]string]
+		unprepared.Store(&[]string{"two"})
+		absent.Store(&[]string{"shop/old"})
+		n.keep, n.adjust = keep, func(o *backup.Options) {
+			o.Unprepared = func() []string { return *unprepared.Load() }
+			o.Absent = func() []string { return *absent.Load() }
+		}
+		n.start()
+		pass(2 * interval)
+		require.Contains(t, n.state().Fault, "waits for two")
+		unprepared.Store(new([]string))
+		pass(interval)
+		require.Contains(t, n.state().Fault, "for the candidate shop/old")
+		require.Zero(t, n.log.LastCut())
+
+		absent.Store(new([]string))
+		pass(2 * interval)
+		require.GreaterOrEqual(t, n.log.LastCut(), epoch, "the first cut takes even the newest records")
+		n.requireArchived(epoch)
+		require.Greater(t, n.elect(), epoch)
+	})
+}
