@@ -106,6 +106,7 @@ func testDataDirectory(t *testing.T, f *fixture) {
 func TestRestoreOfReleases(t *testing.T) { withEachFormat(t, "archive.zip", testRestore) }
 
 func testRestore(t *testing.T, f *fixture) {
+	f.config.Settings.Defaults.Policy.Lease = f.config.Settings.Groups[1].Policy.Lease // a restore waits for the longest
 	var restored uint64
 	_, err := node.Restore(t.Context(), f.config, &backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
 	require.NoError(t, err)
