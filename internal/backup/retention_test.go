@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"crypto/rand"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,6 +23,20 @@ func (n *instance) startWithRetention() uint64 {
 	epoch := n.elect()
 	pass(2 * time.Minute) // a checkpoint follows
 	return epoch
+}
+
+// fillFrame appends so many records that later ones get a tail of their own.
+func (n *instance) fillFrame() {
+	for range 4 {
+		events := make([]journal.Event, 256)
+		for i := range events {
+			events[i] = journal.Event{
+				ID: rand.Text(), Source: "candidate/b", Group: "shop", Time: time.Now(), Data: &journal.Leave{Candidate: "b", Incarnation: "1"},
+			}
+		}
+		_, err := n.log.Append(n.t.Context(), events...)
+		require.NoError(n.t, err)
+	}
 }
 
 func TestOldRecordsAreCutAndStayReadable(t *testing.T) {
@@ -81,11 +96,22 @@ func TestNothingIsCutWhileTheArchiveFails(t *testing.T) {
 	}
 }
 
+// A later tail and a snapshot follow the damaged object. A restore would not read it, so
+// only the comparison before the cut can find the damage.
 func TestDamagedCopyIsWrittenAgainBeforeTheCut(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
-		epoch := n.startWithRetention()
-		n.store.damage("tails/")
-		pass(keep)
+		n.startWithRetention()
+		pass(3 * time.Minute)
+		epoch := n.elect()
+		pass(3 * time.Minute)
+		n.fillFrame()
+		n.store.lose("views/")
+		pass(4 * time.Minute) // the next cut stores a new snapshot
+		n.elect()
+		pass(2 * time.Minute) // a checkpoint confirms it
+		require.Less(t, n.log.LastCut(), epoch)
+		require.Len(t, n.store.damage("tails/0000000000000001-"), 1)
+		pass(2 * time.Minute)
 		require.GreaterOrEqual(t, n.log.LastCut(), epoch)
 		require.NoError(t, n.archive().Check(t.Context(), epoch, epoch, func([]journal.Record) error { return nil }))
 	})
