@@ -1,0 +1,207 @@
+package view_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/sim/script"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// TestPinnedHashes shows that released rules keep their meaning (rule RulesVersion).
+// Each line of the file names a generated journal, and has the view's last hash and a
+// digest of the verdicts and hashes on the way.
+//
+// A line never changes, and so neither does its theme. A new release adds lines
+// without hashes, and -update fills in only those.
+func TestPinnedHashes(t *testing.T) {
+	const file = "testdata/hashes.txt"
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	for i, line := range lines {
+		name, want, _ := strings.Cut(line, ": ")
+		t.Run(name, func(t *testing.T) {
+			got := hashGeneratedJournal(t, name)
+			if want == "" && *update {
+				lines[i], want = name+": "+got, got
+			}
+			require.Equal(t, want, got, "a released version of the rules has changed")
+		})
+	}
+	if *update {
+		require.NoError(t, os.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+	}
+}
+
+// theme makes journals from lines of package script. <a|b> is a random choice. Within one
+// step, WHO is the same candidate, LAG the same lag and SESSION the same new session.
+// FORMER is a recent one, and REVISION rises unless the step begins with FALL.
+type theme struct {
+	start string
+	steps []string
+}
+
+const (
+	withLock   = " lock.kind=lease lock.revision=REVISION"
+	byObserver = " by=observer/o"
+	anyWait    = "wait <300ms|1s|2s|10s|15s|1m|5m|11m>"
+	joinAll    = `join a knows=RULES components=["web","db"]; join b knows=RULES components=["web","db"]; join c knows=RULES; health a pass; health b pass; `
+)
+
+var themes = map[string]theme{
+	"clocks": {"join a knows=RULES late=1h; join b knows=RULES", []string{
+		"grant WHO SESSION late=LAG <|follows=*>; <confirm WHO SESSION late=LAG|>",
+		"grant WHO SESSION late=LAG; " + anyWait + "; grant WHO <SESSION|SESSION-2> late=<LAG|LAG|0s|10m>",
+		"grant WHO SESSION late=LAG follows=unseen; wait 15s; grant WHO SESSION late=LAG",
+		"grant WHO FORMER late=LAG; confirm WHO FORMER",
+		"<release|revoke> <released|lost|failed> <|FORMER> late=LAG",
+		"<join WHO knows=RULES|join c|leave WHO> late=LAG",
+		"wait <-5s|-1h>; confirm; <wait 1h|>; ready true",
+	}},
+	"revisions": {"grant a S0" + withLock, []string{
+		"<revoke|release|>; grant WHO SESSION late=LAG" + withLock + "; confirm",
+		"FALL grant WHO SESSION late=LAG <||follows=$session>" + withLock + "; " + anyWait + "; grant WHO <SESSION|SESSION-2> late=LAG" + withLock + "; wait 5m; grant WHO SESSION late=LAG" + withLock,
+		"FALL wait 1s; grant a SESSION" + withLock + "; wait <10s|1m>; grant b SESSION-2" + withLock + "+1; wait 1s; grant c SESSION-3 late=LAG" + withLock + "+2",
+		"grant WHO FORMER late=LAG lock.kind=<lease|lease|zk> lock.revision=<1|REVISION>",
+		"revoke lost SESSION; grant WHO SESSION" + withLock + "+2; grant WHO SESSION-2 late=LAG" + withLock,
+		"grant $holder $session" + withLock,
+	}},
+	"follows": {"confirm a S1; join a; join b", []string{
+		"<confirm WHO SESSION|>; <revoke|>; grant WHO SESSION follows=<$session|FORMER|*> late=LAG; <confirm|>",
+		"wait 1m; grant WHO SESSION-2 follows=SESSION; grant c SESSION follows=<FORMER|SESSION-2> late=30s; confirm c SESSION; <release|revoke> released SESSION late=10s",
+		"revoke lost SESSION; grant WHO SESSION follows=$session",
+		"grant WHO FORMER follows=FORMER late=LAG",
+		"confirm WHO FORMER attempt=<1|$sequence>",
+		"transfer <a|b>; decide; <revoke|>",
+	}},
+	"orderly": {"policy onRevoke=<retain|clear>; grant a S0" + withLock, []string{
+		"<release|>; revoke <released|lost|shutdown|failed>; " + anyWait + "; grant WHO SESSION" + withLock + "; confirm",
+		"revoke in=db; " + anyWait + "; grant WHO SESSION in=db; confirm in=db",
+		"<withdraw|ready false|confirm address=other>",
+	}},
+	"observers": {"watch gap=true since=@-1m vacant=<lapsed|abandoned>", []string{
+		"grant WHO SESSION late=LAG <|continues=$session>" + byObserver + "; confirm" + byObserver,
+		"grant <WHO|id> SESSION" + byObserver + "; confirm" + byObserver + "; wait <1s|10s>; grant WHO <SESSION|SESSION-2> late=LAG",
+		"revoke expired late=LAG <|lease.renewed=@-15s> end=<lapsed|unmeasured|released|finished|deleted>" + byObserver,
+		"watch gap=true since=@-10s <in=|reason=paused> <|until=@0s|until=@-10s>",
+		"watch <entry.candidate=WHO entry.session=FORMER|entry=null vacant=lapsed|entry=null cause.epoch=$epoch cause.name=crash>",
+		"grant a SESSION; wait 1m; grant b SESSION-2; watch gap=true since=@-20s until=@-5s vacant=lapsed",
+		"ready <true|false>" + byObserver,
+		"<join|leave> WHO late=LAG",
+	}},
+	"yields": {"policy health.maxYields=<1|2> health.silentLeader=<hold|yield>; " + joinAll, []string{
+		"<release|>; <revoke|>; grant WHO SESSION; confirm; <health WHO fail|>; decide",
+		"health WHO <pass|pass|fail>; decide",
+		"<transfer|schedule at=@10s> <|WHO> force=<false|false|true>; decide",
+		"<exclude WHO until=@5m|include WHO|pause until=@1m|resume|silent WHO|alive WHO>; decide",
+		"<join|join|leave> WHO incarnation=<i1|i1|i2>",
+	}},
+	"managed": {"policy managed lease.lockDelay=<0s|5s> balance=<none|even>; " + joinAll + "decide; confirm", []string{
+		"confirm; confirm in=db; <release|release|revoke> <released|failed|lost>; decide; <confirm|>",
+		"confirm; release failed; wait 5s; decide; confirm; release failed; wait 5s; decide",
+		"wait 20s; expired WHO; decide; alive WHO; health WHO pass",
+		"health WHO <pass|pass|fail>; decide; <release|>",
+		"<exclude WHO until=@5m|>; transfer <|WHO> force=<false|true>; decide; <release|revoke|>; decide",
+		"<pause until=@1m|resume|grant WHO SESSION|grant WHO SESSION" + byObserver + ">",
+		"<leave WHO|leave WHO failed|>; join WHO knows=RULES priority=<0|1> incarnation=<i1|i1|i1|i2>",
+		"confirm; wait 20s; <release|>; watch by=projector/p target=heartbeats gap=true sequence=$epoch vacant=lapsed since=@-18s until=@-3s",
+		`join job knows=RULES components=["cron"] job=true oncePer=5m; decide; confirm in=cron; release <finished|failed> in=cron; leave job`,
+	}},
+	"seizures": {`policy handover=lock health.failureThreshold=2 targets=[{"name":"lock","kind":"k8s/election","observe":true}]; ` + joinAll, []string{
+		"<health WHO fail|>; grant WHO SESSION; confirm; <pause until=@10s|>; decide",
+		"<health WHO fail; health WHO fail|health WHO pass>; decide",
+		"transfer force=<true|false>; decide; wait 2m; decide",
+		`watch target=lock revision=$sequence holder=$holder entry.session=$session entry.address=x participants=["a","b"]`,
+	}},
+	"leases": {"policy managed; " + joinAll, []string{
+		"confirm; release; decide; join a; join b; join c; wait 15s; decide",
+		"confirm; transfer; decide; wait 30s; expired a; expired b; decide; alive a; alive b; health a pass; health b pass",
+		"confirm; transfer; decide; health a fail; health b fail; health c fail; health WHO pass; release; decide",
+		"confirm; wait 20s; release; decide; join WHO <renews|defers>=true",
+	}},
+	"targets": {`policy <authority=journal targets=[{"name":"cm","kind":"zk"}]|authority=backend onErase=alert targets=[{"name":"cm","kind":"k8s/configmap","guarded":true}]>`, []string{
+		"grant WHO SESSION; confirm; <push cm ok|>",
+		"push cm <ok|failed error=test|failed error=test permanent=true|unknown error=test|superseded error=test>",
+		"watch target=cm revision=$sequence <|holder=WHO> <|sequence=$intent> entry.session=<SESSION|$session> entry.address=http://$holder",
+		"watch target=cm entry=null revision=$sequence <|holder=$holder renewed=true|gap=true>",
+		"<withdraw|revoke>",
+	}},
+}
+
+// dice uses only the numbers of PCG, which are the same in each version of Go.
+type dice struct{ *rand.PCG }
+
+func (d dice) below(n int) int { return int(d.Uint64() % uint64(n)) }
+
+func (d dice) choose(text string) string {
+	before, rest, found := strings.Cut(text, "<")
+	if !found {
+		return text
+	}
+	choices, after, _ := strings.Cut(rest, ">")
+	all := strings.Split(choices, "|")
+	choice := all[d.below(len(all))]
+	return before + choice + d.choose(after)
+}
+
+// hashGeneratedJournal plays a journal in whose middle an instance takes over, perhaps with newer rules.
+func hashGeneratedJournal(t *testing.T, name string) string {
+	const steps = 24
+	var themeName string
+	var first, last, seed uint64
+	_, err := fmt.Sscanf(name, "rules %d to %d, %s %d", &first, &last, &themeName, &seed)
+	require.NoError(t, err)
+	theme, d, digest := themes[themeName], dice{rand.NewPCG(seed, 100*first+last)}, sha256.New()
+	j := script.New(epoch, func(_ *journal.Record, result view.Result) { fmt.Fprintln(digest, result.Verdict) })
+	j.Edit = dropWording
+
+	revision := 100_000
+	for n := range steps {
+		step := theme.steps[d.below(len(theme.steps))]
+		switch n {
+		case 0:
+			step = fmt.Sprintf("takeover %d; %s", first, theme.start)
+		case steps / 2:
+			step = fmt.Sprintf("takeover %d <||forgetAfter=1h>", last)
+		}
+		if revision += 3; strings.HasPrefix(step, "FALL") {
+			revision -= 1000
+		}
+		names := strings.NewReplacer(
+			"WHO", d.choose("<a|b|c>"), "LAG", d.choose("<0s|0s|0s|500ms|20s|6m|1h|-3s|-1h>"),
+			"SESSION", fmt.Sprint("S", n), "FORMER", fmt.Sprint("S", max(n-1-d.below(3), 0)), "RULES", strconv.FormatUint(last, 10),
+			"REVISION+1", strconv.Itoa(revision+1), "REVISION+2", strconv.Itoa(revision+2), "REVISION", strconv.Itoa(revision), "FALL", "",
+		)
+		require.NoError(t, j.Play(names.Replace(d.choose(step+"; "+anyWait+"; <decide|>"))))
+		if again := len(j.Records) - d.below(5); d.below(6) == 0 && again > 0 {
+			require.NoError(t, j.Play(fmt.Sprint("again ", again)))
+		}
+		if n%3 == 0 {
+			fmt.Fprintln(digest, j.View.Hash())
+		}
+	}
+	return fmt.Sprintf("%s %.8x", j.View.Hash(), digest.Sum(nil))
+}
+
+// dropWording keeps the texts of decisions out of the hashes, since they are no part of the rules.
+func dropWording(data journal.Data) {
+	switch d := data.(type) {
+	case *journal.Yield:
+		d.Reason = "test"
+	case *journal.Hold:
+		d.Reason = "test"
+	case *journal.Alert:
+		if d.Name != "CandidateFailing" && d.Name != "OrderDropped" { // their rules read it
+			d.Reason = "test"
+		}
+	}
+}
