@@ -27,7 +27,8 @@ var update = flag.Bool("update", false, "update the files in testdata")
 // change of a candidate's heartbeats, or one of wait, look and decide. The
 // indented lines below it are the expected verdict and, if it has changed, the
 // state of the component or group. Records are numbered by their sequences. M1
-// is the first session that journald elected.
+// is the first session that journald elected. After "from v6" a file is played
+// under no older rules.
 func TestStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/stories/*.txt")
 	require.NoError(t, err)
@@ -49,10 +50,12 @@ func TestStories(t *testing.T) {
 // version of the rules.
 func playStory(t *testing.T, text []byte) []byte {
 	var out bytes.Buffer
-	players := make([]*storyPlayer, view.Rules)
+	var players []*storyPlayer
+	oldest := 1
 	restart := func() {
-		for i := range players {
-			players[i] = newStoryPlayer(t, i+1)
+		players = nil
+		for rules := oldest; rules <= view.Rules; rules++ {
+			players = append(players, newStoryPlayer(t, rules))
 		}
 	}
 	restart()
@@ -63,6 +66,10 @@ func playStory(t *testing.T, text []byte) []byte {
 			continue
 		}
 		fmt.Fprintln(&out, line)
+		if _, err := fmt.Sscanf(line, "from v%d", &oldest); err == nil {
+			restart()
+			continue
+		}
 		if strings.HasPrefix(line, "# ---") {
 			restart()
 		}
@@ -73,7 +80,7 @@ func playStory(t *testing.T, text []byte) []byte {
 		for i, s := range players {
 			outputs[i] = s.playLine(line)
 		}
-		printOutputs(&out, outputs)
+		printOutputs(&out, outputs, oldest)
 	}
 	require.NoError(t, lines.Err())
 	return out.Bytes()
@@ -81,14 +88,14 @@ func playStory(t *testing.T, text []byte) []byte {
 
 // printOutputs prints the output of the newest rules, and before it that of each
 // older version that differs from the next.
-func printOutputs(out *bytes.Buffer, outputs [][]string) {
+func printOutputs(out *bytes.Buffer, outputs [][]string, oldest int) {
 	for i, output := range outputs {
 		prefix := ""
 		if i+1 < len(outputs) {
 			if slices.Equal(output, outputs[i+1]) {
 				continue
 			}
-			if prefix = fmt.Sprintf("up to v%d: ", i+1); len(output) == 0 {
+			if prefix = fmt.Sprintf("up to v%d: ", oldest+i); len(output) == 0 {
 				output = []string{"nothing"}
 			}
 		}
@@ -470,7 +477,7 @@ func (s *storyPlayer) sessionEvent(verb string, w *wordReader) journal.Data {
 	case "grant":
 		d := &journal.Grant{Candidate: w.next(), Session: w.next(), Follows: w.option("follows", "")}
 		if lock := w.count("lock", 0); lock != 0 {
-			d.Lock = &journal.Lock{Kind: "lease", Revision: lock}
+			d.Lock = &journal.Lock{Kind: w.option("kind", "lease"), Revision: lock}
 		}
 		return d
 	case "revoke":
@@ -604,7 +611,7 @@ func (s *storyPlayer) decisionEvent(verb string, w *wordReader, e *journal.Event
 	switch verb {
 	case "takeover":
 		e.Group = "_"
-		return &journal.Takeover{Instance: w.next(), Rules: s.rules}
+		return &journal.Takeover{Instance: w.next(), Rules: int(w.count("version", uint64(s.rules)))}
 	case "stale":
 		return &journal.Stale{Candidate: w.next(), Incarnation: "1", Since: s.now, Decision: d}
 	}
