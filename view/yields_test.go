@@ -1,0 +1,94 @@
+package view_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/view"
+)
+
+const (
+	healthyPair = "join a; join b; health a pass; health b pass; "
+	aLeads      = "policy health.maxYields=1; " + healthyPair + "grant a S1; confirm; "
+	aIsElected  = "policy managed; " + healthyPair + "decide; confirm; "
+	byLock      = `policy handover=lock health.maxYields=1 targets=[{"name":"lock","kind":"k8s/election","observe":true}]; `
+)
+
+func TestYieldRules(t *testing.T) {
+	const (
+		excludedWins = "policy; " + healthyPair + "join c; exclude a; grant a S1; confirm; "
+		blocked      = aLeads + "health b fail; health a fail; decide; "
+		oneYieldUsed = "health a fail; decide; revoke; health a pass; wait 60s; "
+		unfitWins    = "health b fail; grant b S2; confirm; "
+	)
+	requireDecisions(t, []decisionCase{
+		{"Transfer: before a health yield", aLeads + "join c; health a fail; transfer c", "yield c"},
+		{"Transfer: before an exclusion", excludedWins + "transfer c", "yield c"},
+		{"Transfer: to one without checks", "join a; join b; grant a S1; transfer", "yield b"},
+		{"Transfer: not to one that has failed since", aLeads + "transfer b; health b fail", ""},
+		{"Transfer: not without a living standby", aIsElected + "transfer; overdue b", ""},
+		{"Transfer: by force to a superseded holder", "join a; join b; grant b S1; grant a S2; transfer b force=true", "yield b"},
+		{"Transfer: one that waits repeats no health yield", aIsElected + "join c; health a fail; decide; wait 30s; decide; transfer c; overdue c", ""},
+		{"ExcludedGrant", excludedWins, "yield b"},
+		{"HealthYield: not for a holder that never joined", "join b; health b pass; grant a S1", ""},
+		{"UnfitGrant: beyond maxYields", aLeads + oneYieldUsed + unfitWins, "yield a"},
+		{"UnfitGrant: no hold below the threshold", "policy health.failureThreshold=3; " + healthyPair + unfitWins + "leave a", ""},
+		{"UnfitGrant: held in a pause beyond maxYields", aLeads + oneYieldUsed + "pause; " + unfitWins, "hold, alert YieldBlocked"},
+		{"UnfitGrant: not so by the first rules", "takeover 1; " + aLeads + oneYieldUsed + "pause; " + unfitWins, ""},
+		{"LockHandover: without other candidates", byLock + "grant a S1; transfer", "yield"},
+		{"LockHandover: names none of two", aLeads + byLock + "join c; health a fail", "yield"},
+		{"LockHandover: an unfit winner yields at once", strings.Replace(byLock, ";", " health.failureThreshold=3;", 1) + healthyPair + unfitWins, "yield a"},
+		{"LockHandover: only within maxYields", aLeads + byLock + oneYieldUsed + unfitWins, "hold, alert YieldBlocked"},
+		{"YieldBlocked: ends with the failure", blocked + "health a pass", "clear YieldBlocked"},
+		{"YieldBlocked: ends with a forced successor", blocked + "transfer b force=true; yield b cause=[13]; revoke; grant b S2", "clear YieldBlocked"},
+		{"YieldBlocked: ends if only a pause is left", blocked + "pause; health b pass", "clear YieldBlocked"},
+		{"YieldBlocked: not so by the first rules", "takeover 1; " + blocked + "pause; health b pass", ""},
+		{"YieldBlocked: lasts in a pause without a standby", blocked + "pause", ""},
+		{"YieldIgnored: not after a release", aLeads + "transfer b; decide; release; wait 75s", ""},
+		{"YieldIgnored: not after an expiry", aIsElected + "transfer b; decide; pause; wait 30s; expired a", ""},
+		{
+			"YieldIgnored: the yield does not count for maxYields",
+			aLeads + "health a fail; decide; wait 75s; decide; revoke; grant b S2; confirm; health a pass; wait 60s; decide; health b fail", "yield a",
+		},
+		{"YieldIgnored: ends without a yield", aLeads + "transfer b; alert YieldIgnored; pause", "clear YieldIgnored"},
+		{"YieldIgnored: ends without a term", aLeads + "revoke; alert YieldIgnored", "clear YieldIgnored"},
+	})
+}
+
+// Rule SignOfLife.
+func TestYieldWaitsForItsSuccessor(t *testing.T) {
+	s, isHeard := playScript(t, aLeads+"transfer b"), false
+	s.Live.HeardSince = func(view.Holder, uint64) bool { return isHeard }
+	require.Empty(t, s.decide(t))
+	isHeard = true
+	require.NoError(t, s.Play("alive b"))
+	require.Equal(t, "yield b", s.decide(t))
+}
+
+// Rule ReleaseTimeout: a transfer costs the lease only if the holder fails, or with force.
+func TestMustYield(t *testing.T) {
+	for lines, want := range map[string]bool{
+		aIsElected: false,
+		aIsElected + "health a fail; decide; health a pass": true,
+		aIsElected + "health a fail; decide; release":       false,
+		aIsElected + "transfer b; decide":                   false,
+		aIsElected + "transfer b; decide; health a fail":    true,
+		aIsElected + "transfer b force=true; decide":        true,
+		"join b; grant stranger S1; transfer b; decide":     true,
+	} {
+		s := playScript(t, lines)
+		require.Equal(t, want, s.group().MustYield(s.web().Term), lines)
+	}
+}
+
+func TestYieldReasons(t *testing.T) {
+	long := strings.Repeat("x", 1000)
+	for reported, want := range map[string]string{long: long, long + "x": long + "…"} {
+		s := playScript(t, aLeads+"health a fail reason="+reported+"; decide")
+		require.True(t, strings.HasSuffix(s.web().Term.Yield.Reason, ": "+want))
+	}
+	s := playScript(t, byLock+"grant a S1; confirm; transfer; decide; wait 75s; decide")
+	require.Contains(t, s.web().Alerts[0].Reason, "the right to update the lock")
+}
