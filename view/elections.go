@@ -199,9 +199,7 @@ func (d *decider) successor() *Candidate {
 func (d *decider) bestAfterHolder() *Candidate {
 	t := d.component.Term
 	next := d.bestCandidate(func(k *Candidate) bool { return !d.isFormerHolder(k) && d.isEligible(k) })
-	holder := d.bestCandidate(func(k *Candidate) bool {
-		return d.isFormerHolder(k) && d.hasReportedSinceLeaseExpiry(k) && d.isEligible(k)
-	})
+	holder := d.bestCandidate(func(k *Candidate) bool { return d.isFormerHolder(k) && d.isEligible(k) })
 	if next == nil {
 		return holder
 	}
@@ -244,17 +242,6 @@ func (d *decider) requestedSuccessor(name string, force bool) *Candidate {
 		return nil
 	}
 	return k
-}
-
-// hasReportedSinceLeaseExpiry reports whether a candidate has joined or
-// reported its health after its lease expired. If the lease has not expired, it
-// returns true.
-func (d *decider) hasReportedSinceLeaseExpiry(k *Candidate) bool {
-	t := d.component.Term
-	if k.Incarnation != t.Incarnation {
-		return true // the lease belonged to an earlier run of the process
-	}
-	return k.Spoke > d.liveness.Ended[t.holderKey(d.group)].Sequence
 }
 
 // isEligible reports whether a candidate may be elected (rule Eligibility).
