@@ -53,10 +53,12 @@ func TestEvidenceHasOnlyConfirmsThatMayTakeEffect(t *testing.T) {
 	}
 }
 
-func TestEvidenceWithoutATimeCountsAtItsArrival(t *testing.T) {
-	s := playScript(t, "grant a S1")
-	e := journal.Event{ID: "undated", Source: "candidate/b", Group: "g", Component: "web", Data: &journal.Grant{Candidate: "b", Session: "S2"}}
-	require.Equal(t, view.Applied, s.View.Apply(&journal.Record{Sequence: 3, Time: epoch.Add(time.Second), Event: e}).Verdict)
+func TestEvidenceWithoutACredibleTimeCountsAtItsArrival(t *testing.T) {
+	for _, stated := range []time.Time{{}, epoch.AddDate(500, 0, 0)} {
+		s := playScript(t, "grant a S1")
+		e := journal.Event{ID: "second", Time: stated, Source: "candidate/b", Group: "g", Component: "web", Data: &journal.Grant{Candidate: "b", Session: "S2"}}
+		require.Equal(t, view.Applied, s.View.Apply(&journal.Record{Sequence: 3, Time: epoch.Add(time.Second), Event: e}).Verdict)
+	}
 }
 
 // Rule ReleasedFold.
@@ -68,4 +70,9 @@ func TestReleasedFoldBeginsWithTheFirstDifference(t *testing.T) {
 	} {
 		require.Equal(t, differs, playScript(t, lines).group().Released != nil, lines)
 	}
+}
+
+func TestEvidenceAfterAnUpgradeLacksForgottenSessions(t *testing.T) {
+	s := playScript(t, "takeover 5; grant a A; grant b B; revoke; "+strings.Repeat("revoke lost S$sequence; ", 256)+"takeover 6")
+	require.Nil(t, s.web().Evidence)
 }

@@ -92,3 +92,10 @@ func TestYieldReasons(t *testing.T) {
 	s := playScript(t, byLock+"grant a S1; confirm; transfer; decide; wait 75s; decide")
 	require.Contains(t, s.web().Alerts[0].Reason, "the right to update the lock")
 }
+
+// Rule ExcludedGrant.
+func TestYieldWaitsWithoutRepeatingAnIgnoredOne(t *testing.T) {
+	s := playScript(t, "policy; "+healthyPair+"exclude a; grant a S1; confirm; decide; wait 75s; decide; transfer b")
+	s.Live.HeardSince = func(view.Holder, uint64) bool { return false }
+	require.Empty(t, s.decide(t))
+}
