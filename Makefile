@@ -145,6 +145,15 @@ fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 		(set -x; go test -run '^$$' -fuzz "^$${name#func }$$" -fuzztime '$(FUZZTIME)' "$$(dirname "$$file")" </dev/null); \
 	done
 
+MUTANTS ?= 1000
+
+.PHONY: mutants
+mutants: export CGO_ENABLED = 0
+mutants: ## break the conditions of AREAS (order yields elections tracker writer) one by one; MUTANTS and SEED draw a sample
+	GOBIN='$(abspath bin)' go install github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0
+	go -C tools build -o ../bin/mutants ./mutants
+	bin/mutants -seed '$(SEED)' -sample '$(MUTANTS)' bin/gremlins $(AREAS)
+
 .PHONY: bench
 bench: testenv ## run the benchmarks; each prints its ratio to a baseline of the same run
 	go test -tags servers,faults,interop -p 1 -timeout 90m -run '^$$' -bench . $(TESTFLAGS) \
