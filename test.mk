@@ -23,14 +23,17 @@ test-%: export JOURNALD_PROGRAM = $(abspath bin/journald)
 test-%: export JOURNALD_ELECTOR = $(abspath bin/elector)
 test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
-# The tests mostly wait, so more packages run at once than a small machine has processors.
+# The tests mostly wait, so more packages run at once than a small machine has processors,
+# and those that take longest come first. test-servers has the full number of random cases.
 .PHONY: test
+test: export RAPID_CHECKS = 20
+test: export JOURNALD_SCHEDULES = 10
 test: ### run the tests that need only Go, in a few minutes
 	@echo 'Testing. Only failures are shown, and bin/test.log has all.'
 	@$(BUILD) $(NO_INLINING) -o bin/test/journald ./cmd/journald
 	@bin/test/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
 	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
-	@$(PLAINTEST) -p 8 ./... 2>&1 | tee -a bin/test.log | \
+	@$(PLAINTEST) -p 8 ./cmd/journald ./server ./journal/natslog ./test/docs ./... 2>&1 | tee -a bin/test.log | \
 		awk '/^ok / {n++; next} !/^(\?|go: downloading) / {print} END {print n+0, "packages passed."}'
 	@echo 'make test-all adds the linter, the race detector, clusters, real servers (Kubernetes, ZooKeeper,'
 	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
@@ -67,10 +70,12 @@ test-servers: testenv build elector releases race-packages ## run the tests on r
 race-packages:
 	@go list -export -test -deps -tags servers $(NO_INLINING) $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null
 
+# Three packages run again, because the race detector leaves out their random cases.
 .PHONY: test-processes
 test-processes: build elector java
 	@failed=0; \
 	(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
+	$(PLAINTEST) ./view ./scenario ./internal/node/offline || failed=1; \
 	test/select servers none ./test/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
 	test/select servers 'none servers,race' $(call OUTSIDE_TEST,servers) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -380,7 +379,7 @@ func TestRequireApplied(t *testing.T) {
 // A stale view may lack the earlier attempt of a join.
 func TestJoinWaitsForAStaleView(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		lag := new(sync.Mutex)
+		lag := make(gate, 1)
 		h := start(t, options{lag: lag, appendTimeout: time.Second, size: func(context.Context) (server.JournalSize, error) {
 			return server.JournalSize{}, errors.New("no servers")
 		}})

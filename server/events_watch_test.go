@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -188,12 +187,14 @@ func TestLongAnswersOutliveTheWriteTimeout(t *testing.T) {
 }
 
 func TestAListAfterTheStartOfAWatchMissesNothing(t *testing.T) {
-	lag := &sync.Mutex{}
-	h, _ := startWithLeader(t, options{lag: lag})
-	lag.Lock()
-	stored := h.post(`{"kind":"join","group":"flink","candidate":"new","incarnation":"1","components":["rest"]}`)
-	require.Equal(t, http.StatusCreated, stored.status)
-	time.AfterFunc(100*time.Millisecond, lag.Unlock)
-	h.watch("/v1/watch", "")
-	require.Contains(t, h.candidates(), "new")
+	virtual.Test(t, func(t *testing.T) {
+		lag := make(gate, 1)
+		h, _ := startWithLeader(t, options{lag: lag})
+		lag.Lock()
+		stored := h.post(`{"kind":"join","group":"flink","candidate":"new","incarnation":"1","components":["rest"]}`)
+		require.Equal(t, http.StatusCreated, stored.status)
+		time.AfterFunc(100*time.Millisecond, lag.Unlock)
+		h.watch("/v1/watch", "")
+		require.Contains(t, h.candidates(), "new")
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -65,11 +64,17 @@ type options struct {
 	streamWriteTimeout time.Duration
 	appendTimeout      time.Duration
 	catchUpTimeout     time.Duration
-	lag                *sync.Mutex    // while it is locked the projector gets no records; may be nil
+	lag                gate           // while it is locked the projector gets no records; may be nil
 	muted              *atomic.Bool   // while it is true the server's appends get no answer; may be nil
 	cluster            server.Cluster // if set, the server also has a sampler without grace
 	full               bool           // the projector can't append
 }
+
+// gate is a mutex at which virtual time goes on. Its capacity is 1.
+type gate chan struct{}
+
+func (g gate) Lock()   { g <- struct{}{} }
+func (g gate) Unlock() { <-g }
 
 // mutedLog is a journal whose appends get no answer while mute is true.
 type mutedLog struct {
@@ -89,7 +94,7 @@ func (m *mutedLog) Append(ctx context.Context, events ...journal.Event) ([]journ
 // appends.
 type laggingLog struct {
 	journal.Log
-	lag  *sync.Mutex
+	lag  gate
 	full bool
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
@@ -294,14 +294,16 @@ func TestOrdersInNearlyFullJournal(t *testing.T) {
 // An order takes into account an event that was stored just before, even if it
 // isn't in the view yet.
 func TestOrderSeesAcknowledgedEvents(t *testing.T) {
-	lag := &sync.Mutex{}
-	h, _ := startWithLeader(t, options{lag: lag})
-	lag.Lock()
-	stored := h.post(`{"kind":"join","group":"flink","candidate":"new","incarnation":"1","components":["rest"]}`)
-	require.Equal(t, http.StatusCreated, stored.status)
-	time.AfterFunc(100*time.Millisecond, lag.Unlock)
-	a := h.order("/v1/groups/flink/exclude", `{"candidate":"new",`+byAlice+`}`)
-	require.Equal(t, http.StatusCreated, a.status, a.body)
+	virtual.Test(t, func(t *testing.T) {
+		lag := make(gate, 1)
+		h, _ := startWithLeader(t, options{lag: lag})
+		lag.Lock()
+		stored := h.post(`{"kind":"join","group":"flink","candidate":"new","incarnation":"1","components":["rest"]}`)
+		require.Equal(t, http.StatusCreated, stored.status)
+		time.AfterFunc(100*time.Millisecond, lag.Unlock)
+		a := h.order("/v1/groups/flink/exclude", `{"candidate":"new",`+byAlice+`}`)
+		require.Equal(t, http.StatusCreated, a.status, a.body)
+	})
 }
 
 // A record between the dry run and the order makes the order fail.

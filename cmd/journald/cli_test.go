@@ -284,11 +284,10 @@ func TestExitCodes(t *testing.T) {
 
 func TestTimeout(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		hanging := virtual.HTTPServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the end of the client
 			<-r.Context().Done()
 		}))
-		defer hanging.Close()
 		r := call(t.Context(), "", nil, "get", "leaders", "--server", hanging.URL, "--timeout", "50ms")
 		require.Equal(t, exitTimeout, r.code)
 		require.Contains(t, r.err, "--timeout sets a longer time")

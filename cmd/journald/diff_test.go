@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view/compare"
@@ -47,36 +46,35 @@ func (s *testServer) write(key, value string) {
 }
 
 func TestDiffOfForeignWrite(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		s := serve(t, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
-		for _, name := range []string{"web", "api"} {
-			s.must("publish", "grant", "demo/"+name, "candidate=x", "session=S1", "--wait", "applied")
-			s.must("publish", "confirm", "demo/"+name, "candidate=x", "session=S1", "address=http://x", "--wait", "published")
-		}
-		require.Equal(t, result{0, "", "2 compared, no difference.\n"}, s.run("diff", "demo"))
-		require.Equal(t, "demo/api@kv\ndemo/web@kv\n", s.must("diff", "--all", "-o", "name"))
+	t.Parallel()
+	s := serve(t, "--data", t.TempDir(), "--nats-listen", "127.0.0.1:0")
+	for _, name := range []string{"web", "api"} {
+		s.must("publish", "grant", "demo/"+name, "candidate=x", "session=S1", "--wait", "applied")
+		s.must("publish", "confirm", "demo/"+name, "candidate=x", "session=S1", "address=http://x", "--wait", "published")
+	}
+	require.Equal(t, result{0, "", "2 compared, no difference.\n"}, s.run("diff", "demo"))
+	require.Equal(t, "demo/api@kv\ndemo/web@kv\n", s.must("diff", "--all", "-o", "name"))
 
-		s.write("demo.web", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":{"session":"S9","address":"http://y\u001b[2J"}}`)
-		r := s.run("diff")
-		require.Equal(t, exitNegative, r.code)
-		require.Regexp(t, `^COMPONENT +TARGET +STATE +REASON +SHOWS +MUST SHOW +OUT FOR\n`+
-			`demo/web +kv +differs +other-leader +http://y\?\[2J +http://x +-\n$`, r.out)
-		require.Contains(t, r.err, "demo/web at kv: it shows http://y?[2J (session S9), expected is http://x (session S1, candidate x) of record ")
-		require.Contains(t, r.err, "It is written at the next change of the component")
-		require.True(t, strings.HasSuffix(r.err, "1 of 2 differ, 0 can't be read.\n"), r.err)
-		require.Contains(t, s.run("diff", "--all").out, "demo/api")
-		require.Equal(t, exitOK, s.run("diff", "demo/api").code)
+	s.write("demo.web", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":{"session":"S9","address":"http://y\u001b[2J"}}`)
+	r := s.run("diff")
+	require.Equal(t, exitNegative, r.code)
+	require.Regexp(t, `^COMPONENT +TARGET +STATE +REASON +SHOWS +MUST SHOW +OUT FOR\n`+
+		`demo/web +kv +differs +other-leader +http://y\?\[2J +http://x +-\n$`, r.out)
+	require.Contains(t, r.err, "demo/web at kv: it shows http://y?[2J (session S9), expected is http://x (session S1, candidate x) of record ")
+	require.Contains(t, r.err, "It is written at the next change of the component")
+	require.True(t, strings.HasSuffix(r.err, "1 of 2 differ, 0 can't be read.\n"), r.err)
+	require.Contains(t, s.run("diff", "--all").out, "demo/api")
+	require.Equal(t, exitOK, s.run("diff", "demo/api").code)
 
-		r = s.run("diff", "-o", "json")
-		require.Equal(t, exitNegative, r.code)
-		var rows []api.DiffRow
-		require.NoError(t, json.Unmarshal([]byte(r.out), &rows))
-		require.Len(t, rows, 1)
-		require.Equal(t, compare.OtherLeader, rows[0].Reason)
-		require.Contains(t, s.run("diff", "-o", "yaml").out, "reason: other-leader")
-		require.Equal(t, 1, strings.Count(s.run("diff", "-o", "jsonl").out, "\n"))
-		require.Equal(t, "1 of 2 differ, 0 can't be read.\n", r.err, "sentences are for people")
-	})
+	r = s.run("diff", "-o", "json")
+	require.Equal(t, exitNegative, r.code)
+	var rows []api.DiffRow
+	require.NoError(t, json.Unmarshal([]byte(r.out), &rows))
+	require.Len(t, rows, 1)
+	require.Equal(t, compare.OtherLeader, rows[0].Reason)
+	require.Contains(t, s.run("diff", "-o", "yaml").out, "reason: other-leader")
+	require.Equal(t, 1, strings.Count(s.run("diff", "-o", "jsonl").out, "\n"))
+	require.Equal(t, "1 of 2 differ, 0 can't be read.\n", r.err, "sentences are for people")
 }
 
 // serveWithoutCluster returns a server with a component whose ConfigMap can't

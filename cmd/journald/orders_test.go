@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"strconv"
 	"strings"
@@ -211,8 +210,7 @@ func TestOrdersExitCodes(t *testing.T) {
 	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
-	silent := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
-	defer silent.Close()
+	silent := virtual.HTTPServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	for name, c := range map[string]struct {
 		args []string
 		code int

@@ -71,15 +71,13 @@ func twoFronts(t *testing.T, s *testServer) (list string, requests *atomic.Int32
 	require.NoError(t, err)
 	proxy, hasFailed, requests := httputil.NewSingleHostReverseProxy(target), &atomic.Bool{}, &atomic.Int32{}
 	front := func(isSecond bool) *httptest.Server {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		return virtual.HTTPServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if hasFailed.Load() != isSecond {
 				panic(http.ErrAbortHandler)
 			}
 			requests.Add(1)
 			proxy.ServeHTTP(w, r)
 		}))
-		t.Cleanup(server.Close)
-		return server
 	}
 	first, second := front(false), front(true)
 	return first.URL + "," + second.URL, requests, func() {
@@ -107,10 +105,7 @@ func TestWait(t *testing.T) {
 		s.must("publish", "grant", "demo/api", "candidate=api-1", "session=S")
 		s.must("publish", "release", "demo/web", "session=web-2", "reason=shutdown")
 		for name, says := range map[string]string{"demo/api": "its state is granted", "demo/web": "its state is released", "none": "no component"} {
-			wait.Until(t, "an answer comes in time", func() bool {
-				r = s.run("wait", name, "--timeout", "300ms")
-				return !strings.Contains(r.err, "has not answered")
-			})
+			r = s.run("wait", name, "--timeout", "300ms")
 			require.Equal(t, result{exitTimeout, "", r.err}, r, name)
 			require.Contains(t, r.err, says)
 		}

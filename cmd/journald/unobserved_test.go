@@ -42,36 +42,35 @@ func TestUnobservedElection(t *testing.T) {
 // TestDowntimeIsUnknown asks about a time that journald has recorded as not
 // observed only afterwards. The lock was free before it.
 func TestDowntimeIsUnknown(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		s := serve(t)
-		observe := func(args ...string) {
-			s.must(append([]string{"publish", "--source", "observer/kubernetes"}, args...)...)
-		}
-		now := func() string { return time.Now().UTC().Format(time.RFC3339Nano) }
-		lead := func(component, holder string) {
-			observe("grant", component, "candidate="+holder, "session="+holder)
-			observe("confirm", component, "candidate="+holder, "session="+holder, "address="+holder)
-		}
-		lead("ns/held", "a")
-		lead("ns/free", "a")
-		observe("revoke", "ns/free", "session=a", "reason=released")
-		since := now()
-		s.awaitText("/metrics", `journald_leader_info{candidate="a",component="held"`)
-		during := now()
-		observe("watch", "ns", "target=kubernetes", "gap=true", "since="+since)
-		s.awaitText("/metrics", `journald_observer_interrupted{group="ns",observer="kubernetes"} 1`)
-		lead("ns/free", "b")
-		observe("watch", "ns", "target=kubernetes", "gap=true", "since="+since, "until="+now())
+	t.Parallel()
+	s := serve(t)
+	observe := func(args ...string) {
+		s.must(append([]string{"publish", "--source", "observer/kubernetes"}, args...)...)
+	}
+	now := func() string { return time.Now().UTC().Format(time.RFC3339Nano) }
+	lead := func(component, holder string) {
+		observe("grant", component, "candidate="+holder, "session="+holder)
+		observe("confirm", component, "candidate="+holder, "session="+holder, "address="+holder)
+	}
+	lead("ns/held", "a")
+	lead("ns/free", "a")
+	observe("revoke", "ns/free", "session=a", "reason=released")
+	since := now()
+	s.awaitText("/metrics", `journald_leader_info{candidate="a",component="held"`)
+	during := now()
+	observe("watch", "ns", "target=kubernetes", "gap=true", "since="+since)
+	s.awaitText("/metrics", `journald_observer_interrupted{group="ns",observer="kubernetes"} 1`)
+	lead("ns/free", "b")
+	observe("watch", "ns", "target=kubernetes", "gap=true", "since="+since, "until="+now())
 
-		require.Regexp(t, `ns/held +unknown`, s.must("get", "leaders", "--at", during))
-		require.Regexp(t, `ns/held +confirmed`, s.must("get", "leaders", "--at", since))
-		require.Contains(t, s.must("why", "ns/held", "--at", during), "The leader is unknown")
-		require.Contains(t, s.run("history", "ns/held").err, "terms are unknown for 1 period")
-		require.Contains(t, s.run("replay", "ns/held", "--gaps", "--from", since, "--to", during).out, "not known: kubernetes was not observed")
-		require.Contains(t, s.run("replay", "ns/free", "--gaps").out, "the term of a ended; the observation was interrupted")
-		require.NotContains(t, s.run("replay", "ns/free", "--gaps", "--from", since).out, "the term of a ended")
-		require.Contains(t, s.must("replay", "--as-scenario", "ns"), "observer: kubernetes")
-	})
+	require.Regexp(t, `ns/held +unknown`, s.must("get", "leaders", "--at", during))
+	require.Regexp(t, `ns/held +confirmed`, s.must("get", "leaders", "--at", since))
+	require.Contains(t, s.must("why", "ns/held", "--at", during), "The leader is unknown")
+	require.Contains(t, s.run("history", "ns/held").err, "terms are unknown for 1 period")
+	require.Contains(t, s.run("replay", "ns/held", "--gaps", "--from", since, "--to", during).out, "not known: kubernetes was not observed")
+	require.Contains(t, s.run("replay", "ns/free", "--gaps").out, "the term of a ended; the observation was interrupted")
+	require.NotContains(t, s.run("replay", "ns/free", "--gaps", "--from", since).out, "the term of a ended")
+	require.Contains(t, s.must("replay", "--as-scenario", "ns"), "observer: kubernetes")
 }
 
 func TestNoElectionIsNoAnswer(t *testing.T) {

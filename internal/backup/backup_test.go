@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 func TestUploadsEachIntervalAndAtTheStop(t *testing.T) {
@@ -12,7 +14,7 @@ func TestUploadsEachIntervalAndAtTheStop(t *testing.T) {
 		n.start()
 		for range 3 {
 			epoch := n.elect()
-			pass(interval)
+			virtual.Advance(interval)
 			n.requireArchived(epoch)
 			require.Len(t, n.store.below("tails/"), 1, "a tail replaces the one before it")
 		}
@@ -27,10 +29,10 @@ func TestStandbyWritesNothingUntilItIsActive(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.isStandby.Store(true)
 		epoch := n.start().elect()
-		pass(3 * interval)
+		virtual.Advance(3 * interval)
 		require.Empty(t, n.store.below(""))
 		n.isStandby.Store(false)
-		pass(time.Second)
+		virtual.Advance(time.Second)
 		n.requireArchived(epoch)
 	})
 }
@@ -44,11 +46,11 @@ func TestStartsWithoutItsArchiveAndShowsTheLag(t *testing.T) {
 		require.Nil(t, n.state().Lag, "it is not known")
 
 		n.store.inject(refusing("put tails/"))
-		pass(2 * time.Minute)
+		virtual.Advance(2 * time.Minute)
 		require.EqualValues(t, 2*time.Minute, *n.state().Lag)
 
 		n.store.inject(nil)
-		pass(interval)
+		virtual.Advance(interval)
 		n.requireArchived(epoch)
 		require.Zero(t, *n.state().Lag)
 		require.Empty(t, n.state().Fault)
@@ -74,11 +76,11 @@ func TestFailedWritesAreShownAndRepeated(t *testing.T) {
 		for range 2 {
 			n.store.inject(f)
 			epoch := n.elect()
-			pass(interval)
+			virtual.Advance(interval)
 			require.Contains(t, n.state().Fault, errStore.Error())
 
 			n.store.inject(nil)
-			pass(interval)
+			virtual.Advance(interval)
 			n.requireArchived(epoch)
 			require.Empty(t, n.state().Fault)
 		}
@@ -92,7 +94,7 @@ func TestFailedDeletesStopNoUpload(t *testing.T) {
 		for _, f := range []fault{f, f, f, nil} {
 			n.store.inject(f)
 			epoch := n.elect()
-			pass(interval)
+			virtual.Advance(interval)
 			n.requireArchived(epoch)
 			require.Empty(t, n.state().Fault)
 		}

@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 func TestLiveRecordsAreWrittenAgain(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
-		pass(15 * time.Minute) // towards the full hour, before anything polls
+		virtual.Advance(15 * time.Minute) // towards the full hour, before anything polls
 		epoch := n.start().elect()
-		pass(2 * time.Minute) // a checkpoint follows
+		virtual.Advance(2 * time.Minute) // a checkpoint follows
 		require.NotEmpty(t, n.store.lose("tails/"))
-		pass(interval)
+		virtual.Advance(interval)
 		n.requireArchived(epoch)
 
 		n.store.damage("tails/")
@@ -37,7 +38,7 @@ func withOnlyCopy(n *instance) (_ *instance, last uint64) {
 	_, err := restored.restore(0)
 	require.NoError(n.t, err)
 	restored.start()
-	pass(2 * interval) // NATS gets a snapshot of its own
+	virtual.Advance(2 * interval) // NATS gets a snapshot of its own
 	return restored, last
 }
 
@@ -47,13 +48,13 @@ func TestLostRecordsStopCutsUntilTheLossIsAccepted(t *testing.T) {
 		n.store.lose("segments/")
 		n.store.lose("views/")
 		epoch := n.elect()
-		pass(keep + 2*time.Minute)
+		virtual.Advance(keep + 2*time.Minute)
 		require.Contains(t, n.state().Fault, fmt.Sprintf("`journald accept-loss %d`", last))
 		require.Less(t, n.log.LastCut(), epoch)
 		n.requireRestorable(epoch)
 
 		require.NoError(t, n.owner.Archive.AcceptLoss(t.Context(), last))
-		pass(2 * interval)
+		virtual.Advance(2 * interval)
 		require.Empty(t, n.state().Fault)
 		require.GreaterOrEqual(t, n.log.LastCut(), epoch)
 	})
@@ -65,12 +66,12 @@ func TestDamagedOnlyCopyIsNamedUntilItIsPutBack(t *testing.T) {
 		n.stop()
 		originals := n.store.damage("segments/")
 		epoch := n.start().elect()
-		pass(3 * interval)
+		virtual.Advance(3 * interval)
 		require.Regexp(t, "segments/.*put it back from a copy", n.state().Fault)
 		n.requireRestorable(epoch)
 
 		n.store.putBack(originals)
-		pass(interval)
+		virtual.Advance(interval)
 		require.Empty(t, n.state().Fault)
 		n.requireArchived(epoch)
 	})
@@ -88,7 +89,7 @@ func TestColdSegmentIsLeftAlone(t *testing.T) {
 			return nil
 		})
 		epoch := n.start().elect()
-		pass(keep + 2*time.Minute)
+		virtual.Advance(keep + 2*time.Minute)
 		require.Empty(t, n.state().Fault)
 		require.GreaterOrEqual(t, n.log.LastCut(), epoch)
 		n.stop()
@@ -100,15 +101,15 @@ func TestColdSegmentIsLeftAlone(t *testing.T) {
 func TestEmptyLocationGetsNothingUntilAnOperatorStartsOver(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.startWithRetention()
-		pass(keep)
+		virtual.Advance(keep)
 		n.store.lose("")
 		epoch := n.elect()
-		pass(3 * interval)
+		virtual.Advance(3 * interval)
 		require.Empty(t, n.store.below(""))
 		require.Contains(t, n.state().Fault, fmt.Sprintf("accept-loss %d --start-over", n.log.LastCut()))
 
 		require.NoError(t, n.owner.Archive.AcceptLoss(t.Context(), n.log.LastCut()))
-		pass(3 * interval)
+		virtual.Advance(3 * interval)
 		require.Empty(t, n.state().Fault)
 		n.requireRestorable(epoch)
 	})

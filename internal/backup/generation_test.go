@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -13,7 +14,7 @@ import (
 func TestRestoreUsesNoEpochTwice(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		saved := n.start().elect()
-		pass(interval)
+		virtual.Advance(interval)
 		highest, before := n.elect(), n.mark().Journal
 		n.crash()
 
@@ -84,7 +85,7 @@ func TestRestoreRefusesAnOwnerThatReturnsMeanwhile(t *testing.T) {
 			_, err := late.restore(time.Minute)
 			result <- err
 		}()
-		pass(interval)
+		virtual.Advance(interval)
 		n.start()
 		require.ErrorContains(t, <-result, "is alive")
 	})

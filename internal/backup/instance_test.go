@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -35,18 +34,15 @@ const (
 // withInstance runs a test in virtual time, with an instance that is yet to start.
 func withInstance(t *testing.T, test func(*testing.T, *instance)) {
 	virtual.Test(t, func(t *testing.T) {
-		pass(time.Until(time.Date(2027, 1, 1, 0, 40, 0, 0, time.UTC))) // a restore needs a plausible clock
+		virtual.Advance(40 * time.Minute) // towards the hourly check of objects
 		test(t, newInstance(t, newStore()))
 	})
 }
 
-func pass(d time.Duration) {
-	<-time.After(d)
-	synctest.Wait()
-}
-
 // passScrub goes past the next full hour, at which an object is checked.
-func passScrub() { pass(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour + 4*interval))) }
+func passScrub() {
+	virtual.Advance(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour + 4*interval)))
+}
 
 // instance is a backup with the parts that it needs: a real journal, and the keeper
 // of its seals and snapshots. Unlike a whole node it takes a store with faults.
@@ -143,7 +139,7 @@ func (n *instance) start() *instance {
 	n.adjust(&options)
 	n.backup = backup.New(options)
 	n.run(keeper.Run, n.owner.Run, n.backup.Run)
-	pass(interval / 4) // so that a test acts between two uploads
+	virtual.Advance(interval / 4) // so that a test acts between two uploads
 	return n
 }
 

@@ -9,12 +9,13 @@ import (
 
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 func TestMarkIsRenewedWithoutNewRecords(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.start()
-		pass(5 * interval)
+		virtual.Advance(5 * interval)
 		require.EqualValues(t, n.log.Identity(), n.mark().Journal)
 		require.WithinDuration(t, time.Now(), n.mark().Renewed, interval)
 	})
@@ -24,12 +25,12 @@ func TestArchiveWithoutItsMarkIsUnavailableUntilAPromotion(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.start().store.lose("") // as if the share were not mounted
 		epoch := n.elect()
-		pass(3 * interval)
+		virtual.Advance(3 * interval)
 		require.Empty(t, n.store.below(""))
 		require.Contains(t, n.state().Fault, "has lost its mark")
 
 		require.NoError(t, datadir.RequestPromotion(n.dir))
-		pass(interval)
+		virtual.Advance(interval)
 		n.requireArchived(epoch)
 		require.Empty(t, n.state().Fault)
 	})
@@ -45,7 +46,7 @@ func TestAnotherJournalRunsWithoutABackup(t *testing.T) {
 		for range 5 {
 			other.elect()
 		}
-		pass(5 * interval)
+		virtual.Advance(5 * interval)
 		require.Contains(t, other.state().Fault, "the archive belongs to")
 		require.Nil(t, other.state().Sequence)
 		require.Error(t, other.owner.Foreign())
@@ -90,7 +91,7 @@ func TestPromotionSetsTheOthersObjectsAside(t *testing.T) {
 		require.NoError(t, datadir.RequestPromotion(old.dir))
 		old.start().elect()
 		epoch := old.elect()
-		pass(interval)
+		virtual.Advance(interval)
 		old.requireArchived(epoch)
 		require.Subset(t, n.store.below("tails/"), others)
 		require.ErrorContains(t, n.admit(), "would assign epochs again")
@@ -109,11 +110,11 @@ func TestCloneOfARunningJournalIsPassiveUntilAPromotion(t *testing.T) {
 		before := n.store.below("")
 		clone.stop()
 		epoch := clone.start().elect()
-		pass(5 * interval)
+		virtual.Advance(5 * interval)
 		require.Equal(t, before, n.store.below(""))
 
 		require.NoError(t, datadir.RequestPromotion(clone.dir))
-		pass(interval)
+		virtual.Advance(interval)
 		require.NoError(t, clone.owner.Passive())
 		clone.requireArchived(epoch)
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -18,10 +19,10 @@ import (
 func (n *instance) startWithRetention() uint64 {
 	n.keep = keep
 	n.start().elect()
-	pass(3 * interval)
+	virtual.Advance(3 * interval)
 	require.True(n.t, n.log.HasRetention())
 	epoch := n.elect()
-	pass(2 * time.Minute) // a checkpoint follows
+	virtual.Advance(2 * time.Minute) // a checkpoint follows
 	return epoch
 }
 
@@ -45,9 +46,9 @@ func TestOldRecordsAreCutAndStayReadable(t *testing.T) {
 		before, err := n.log.Read(t.Context(), old, 1)
 		require.NoError(t, err)
 		young := n.elect()
-		pass(time.Until(before[0].Time.Add(keep - time.Second)))
+		virtual.Advance(time.Until(before[0].Time.Add(keep - time.Second)))
 		require.Less(t, n.log.LastCut(), old)
-		pass(time.Minute)
+		virtual.Advance(time.Minute)
 		require.GreaterOrEqual(t, n.state().Cut, old)
 		require.Less(t, n.state().Cut, young)
 
@@ -73,7 +74,7 @@ func TestOldRecordsAreCutAndStayReadable(t *testing.T) {
 func TestNothingIsCutWithoutRetention(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.start().elect()
-		pass(keep)
+		virtual.Advance(keep)
 		require.Zero(t, n.log.LastCut())
 		require.Empty(t, n.state().Fault)
 	})
@@ -85,11 +86,11 @@ func TestNothingIsCutWhileTheArchiveFails(t *testing.T) {
 			withInstance(t, func(t *testing.T, n *instance) {
 				epoch := n.startWithRetention()
 				n.store.inject(refusing(request))
-				pass(keep)
+				virtual.Advance(keep)
 				require.Less(t, n.log.LastCut(), epoch)
 				require.Contains(t, n.state().Fault, errStore.Error())
 				n.store.inject(nil)
-				pass(2 * interval)
+				virtual.Advance(2 * interval)
 				require.GreaterOrEqual(t, n.log.LastCut(), epoch)
 			})
 		})
@@ -101,17 +102,17 @@ func TestNothingIsCutWhileTheArchiveFails(t *testing.T) {
 func TestDamagedCopyIsWrittenAgainBeforeTheCut(t *testing.T) {
 	withInstance(t, func(t *testing.T, n *instance) {
 		n.startWithRetention()
-		pass(3 * time.Minute)
+		virtual.Advance(3 * time.Minute)
 		epoch := n.elect()
-		pass(3 * time.Minute)
+		virtual.Advance(3 * time.Minute)
 		n.fillFrame()
 		n.store.lose("views/")
-		pass(4 * time.Minute) // the next cut stores a new snapshot
+		virtual.Advance(4 * time.Minute) // the next cut stores a new snapshot
 		n.elect()
-		pass(2 * time.Minute) // a checkpoint confirms it
+		virtual.Advance(2 * time.Minute) // a checkpoint confirms it
 		require.Less(t, n.log.LastCut(), epoch)
 		require.Len(t, n.store.damage("tails/0000000000000001-"), 1)
-		pass(2 * time.Minute)
+		virtual.Advance(2 * time.Minute)
 		require.GreaterOrEqual(t, n.log.LastCut(), epoch)
 		require.NoError(t, n.archive().Check(t.Context(), epoch, epoch, func([]journal.Record) error { return nil }))
 	})
@@ -129,15 +130,15 @@ func TestRetentionWaitsForInstancesAndCandidates(t *testing.T) {
 			o.Absent = func() []string { return *absent.Load() }
 		}
 		n.start()
-		pass(2 * interval)
+		virtual.Advance(2 * interval)
 		require.Contains(t, n.state().Fault, "waits for two")
 		unprepared.Store(new([]string))
-		pass(interval)
+		virtual.Advance(interval)
 		require.Contains(t, n.state().Fault, "for the candidate shop/old")
 		require.Zero(t, n.log.LastCut())
 
 		absent.Store(new([]string))
-		pass(2 * interval)
+		virtual.Advance(2 * interval)
 		require.GreaterOrEqual(t, n.log.LastCut(), epoch, "the first cut takes even the newest records")
 		n.requireArchived(epoch)
 		require.Greater(t, n.elect(), epoch)

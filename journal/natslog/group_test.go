@@ -214,11 +214,11 @@ func TestAppendWithoutPermission(t *testing.T) {
 		all := open(t, Options{URL: "nats://all:x@" + address, MaxBytes: 64 << 20})
 		reader := open(t, Options{URL: "nats://reader:x@" + address, Existing: true})
 		for _, events := range [][]journal.Event{{confirm("a")}, confirms("b", 3)} {
-			_, err = reader.Append(bounded(t, 30*time.Second), events...)
+			_, err := reader.Append(bounded(t, 30*time.Second), events...)
 			require.ErrorIs(t, err, nats.ErrPermissionViolation)
 			require.ErrorContains(t, err, "the NATS user may not do this")
 		}
-		_, err = all.Append(bounded(t, 10*time.Second), confirmOf("flink", "c"))
+		_, err := all.Append(bounded(t, 10*time.Second), confirmOf("flink", "c"))
 		require.NoError(t, err)
 		followGroup(t, reader, "flink").requireIDs("c", "current")
 	})

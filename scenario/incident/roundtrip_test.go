@@ -3,14 +3,17 @@
 package incident
 
 import (
+	"math/rand/v2"
 	"path"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
+	"github.com/leadership-journal/journald/replay"
 )
 
 // The journal of a scenario is converted to a scenario with the same content.
@@ -42,4 +45,45 @@ func TestScenarioRoundTrip(t *testing.T) {
 			require.Equal(t, describeDecisions(records), describeDecisions(scenariotest.Text(t, string(f.Text))), "%s", f.Text)
 		})
 	}
+}
+
+// In a real journal there is a little time between related records.
+func TestDelayedRecords(t *testing.T) {
+	weakened, all := []string{}, selectFiles(t)
+	for name, file := range all {
+		records := scenariotest.File(t, file)
+		random := rand.New(rand.NewPCG(7, uint64(len(records))))
+		delay := time.Duration(0)
+		for i := range records {
+			delay += time.Duration(random.IntN(int(9 * time.Millisecond)))
+			records[i].Time = records[i].Time.Add(delay)
+		}
+		f, err := Write(t.Context(), records, Options{Group: "g", Name: path.Base(name)})
+		require.NoError(t, err, name)
+		if f.Weakened > 0 {
+			weakened = append(weakened, name)
+		}
+	}
+	require.Less(t, 10*len(weakened), len(all), "weakened: %v", weakened)
+}
+
+// The range starts in the middle of an incident. Most of it happens in the run
+// as well.
+func TestRangeOfJournal(t *testing.T) {
+	weakened, all := []string{}, selectFiles(t)
+	for name, file := range all {
+		records := scenariotest.File(t, file)
+		half := Options{
+			Group: "g",
+			Name:  path.Base(name),
+			From:  replay.Position{Sequence: records[len(records)/2].Sequence},
+		}
+		f, err := Write(t.Context(), records, half)
+		require.NoError(t, err, name)
+		if f.Weakened > 0 {
+			weakened = append(weakened, name)
+			require.Contains(t, string(f.Text), "  # This version differs from the journal, which has: ")
+		}
+	}
+	require.Less(t, 2*len(weakened), len(all), "weakened: %v", weakened)
 }

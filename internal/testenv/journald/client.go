@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -28,7 +30,7 @@ type Client struct{ http http.Client }
 func NewClient() *Client {
 	return &Client{http: http.Client{
 		Timeout:   requestTimeout,
-		Transport: &http.Transport{MaxIdleConnsPerHost: maxIdleConnections},
+		Transport: &http.Transport{MaxIdleConnsPerHost: maxIdleConnections, DialContext: network.Via(&net.Dialer{}).DialContext},
 	}}
 }
 

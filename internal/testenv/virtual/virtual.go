@@ -27,7 +27,7 @@ import (
 // synctest fails a test that leaves a goroutine behind.
 const linger = 5 * time.Minute
 
-// Test runs a test in virtual time, which begins at the real one. The test can
+// Test runs a test in virtual time, which begins with the year 2027. The test can
 // be neither parallel nor have subtests, but may be a subtest itself.
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
@@ -45,9 +45,8 @@ func Test(t *testing.T, test func(t *testing.T)) {
 
 	defer network.Simulate(nil)
 	defer useTransport(http.DefaultTransport)
-	now := time.Now().Truncate(time.Second)
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(now)) // synctest begins in 2000, before the records of all fixtures
+		time.Sleep(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))) // after the records of all fixtures
 		network.Simulate(&loopback{listeners: map[int]*listener{}})
 		useTransport(&http.Transport{DialContext: network.Simulated().DialContext, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute})
 		t.Cleanup(func() { time.Sleep(linger) })
