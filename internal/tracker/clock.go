@@ -13,16 +13,13 @@ import (
 func (t *Track) Redate(step *view.ClockStep) {
 	openStart := func(since int64) int64 {
 		switch {
-		case step.Undone == 0 && since != 0:
+		case step.Undone == 0:
 			t.beforeStep = since
 		case since == Nanos(step.To) && t.beforeStep != 0:
 			since, t.beforeStep = t.beforeStep, 0
 			return since
 		}
 		return Nanos(step.Corrected(Time(since)))
-	}
-	if step.Undone == 0 {
-		t.beforeStep = 0
 	}
 	for i := range t.Periods {
 		if p := &t.Periods[i]; step.Misdates(p.Sequence) {
