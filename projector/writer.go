@@ -491,9 +491,6 @@ func (w *writer) isRejected(component string, sequence uint64) bool {
 // pushRecordsApplied lets w continue once the records of its last write are in
 // the view.
 func (c *Core) pushRecordsApplied(w *writer) {
-	if c.writers[w.object] != w {
-		return
-	}
 	w.state = writerIdle
 	c.enqueueWriter(w)
 }
