@@ -32,6 +32,13 @@ func (h *harness) nextInTurn(core *testCore) string {
 	return core.writes[len(core.writes)-1].Object.Component
 }
 
+func (h *harness) forgetAfterAnHour(core *testCore) {
+	core.Lead(h.append(journal.Event{
+		ID: "forgets", Source: core.eventSource, Group: "_",
+		Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)},
+	}))
+}
+
 func TestWriterOrder(t *testing.T) {
 	inOrder := []*writer{
 		{hasChange: true, queuedAtSequence: 5, changedAt: 1},
@@ -186,8 +193,11 @@ func TestWriterTakesALockOnceForEachYield(t *testing.T) {
 	observe()
 	transfer("first")
 	h.finishPush(core, Receipt{}, errBackendAway)
+	connected := core.opts.PerComponent
+	core.opts.PerComponent = func(string, journal.Target) bool { return false }
 	h.advance(minRetryWait)
-	h.finishPush(core, Receipt{}, ErrPermanent)
+	require.Equal(t, "rest", h.finishPush(core, Receipt{}, ErrPermanent).Object.Component, "also if the target can't be connected")
+	core.opts.PerComponent = connected
 	h.advance(2 * time.Minute)
 	require.Empty(t, core.writes)
 
@@ -219,10 +229,7 @@ func TestWriterEndsWithItsForgottenGroup(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(Settings{Defaults: policy.Default()})
 	core.opts.Leaders = true
-	core.Lead(h.append(journal.Event{
-		ID: "forgets", Source: core.eventSource, Group: "_",
-		Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)},
-	}))
+	h.forgetAfterAnHour(core)
 	h.report("rest", &journal.Grant{Candidate: "jm-1", Session: "S1"})
 	h.report("rest", &journal.Revoke{Session: "S1", Reason: "shutdown"})
 	for range 3 {
@@ -254,4 +261,35 @@ func TestWriterWaitsUntilThePolicyIsCompared(t *testing.T) {
 	delete(core.pendingDecisions, "g")
 	h.run()
 	require.Len(t, core.writes, 1)
+}
+
+// The layout of a target is only known once it is connected.
+func TestWritersOfANewLayoutStartWithTheNextPoll(t *testing.T) {
+	h := newHarness(t)
+	core := h.start(settings(configMap("cm")))
+	h.confirm("rest", "S1", "http://a")
+	h.finishPush(core, Receipt{}, errBackendAway)
+	core.opts.PerComponent = func(string, journal.Target) bool { return true }
+	h.now = h.now.Add(minRetryWait)
+	work := core.Poll(h.now, h.coreTime())
+	require.Empty(t, work.Pushes)
+	require.Equal(t, h.now, work.Wake)
+	h.run()
+	require.Equal(t, "rest", h.finishPush(core, written, nil).Object.Component)
+}
+
+// Rule Forget: the record of a push would bring the group back.
+func TestWriterRecordsNothingForAForgottenGroup(t *testing.T) {
+	h := newHarness(t)
+	core := h.start(settings(configMap("cm")))
+	h.forgetAfterAnHour(core)
+	h.confirm("rest", "S1", "http://a")
+	h.report("rest", &journal.Revoke{Session: "S1", Reason: "shutdown"})
+	core.Configure(Settings{Defaults: policy.Default()})
+	for range 4 {
+		h.advance(time.Hour)
+	}
+	require.Nil(t, core.View().Group("g"))
+	h.finishPush(core, written, nil)
+	require.Empty(t, h.pushRecords())
 }

@@ -28,6 +28,7 @@ func TestYieldRules(t *testing.T) {
 		{"Transfer: before an exclusion", excludedWins + "transfer c", "yield c"},
 		{"Transfer: to one without checks", "join a; join b; grant a S1; transfer", "yield b"},
 		{"Transfer: not to one that has failed since", aLeads + "transfer b; health b fail", ""},
+		{"Transfer: not to one of two by a lock", aLeads + "join c; transfer b; " + byLock, ""},
 		{"Transfer: not without a living standby", aIsElected + "transfer; overdue b", ""},
 		{"Transfer: by force to a superseded holder", "join a; join b; grant b S1; grant a S2; transfer b force=true", "yield b"},
 		{"Transfer: one that waits repeats no health yield", aIsElected + "join c; health a fail; decide; wait 30s; decide; transfer c; overdue c", ""},
@@ -65,6 +66,14 @@ func TestYieldWaitsForItsSuccessor(t *testing.T) {
 	isHeard = true
 	require.NoError(t, s.Play("alive b"))
 	require.Equal(t, "yield b", s.decide(t))
+}
+
+// Rule Transfer: no record tells that a standby has become fit.
+func TestYieldWaitsForTheEndOfAHoldDown(t *testing.T) {
+	s := playScript(t, aIsElected+"health a fail; decide; release; decide; confirm; health a pass; join c; wait 58s; transfer; overdue c")
+	require.Empty(t, s.decide(t))
+	require.NoError(t, s.Play("wait 2s"))
+	require.Equal(t, "yield a", s.decide(t))
 }
 
 // Rule ReleaseTimeout: a transfer costs the lease only if the holder fails, or with force.

@@ -96,3 +96,13 @@ func TestSettleKeepsTheTotalsAndBoundsTheTrack(t *testing.T) {
 			w.Sum(append(settled, s.track.All(w.Until, tracker.Present{})...)))
 	}
 }
+
+func TestSettleKeepsALateGapOutOfTheOpenWork(t *testing.T) {
+	s := after(t, strings.Repeat("grant a S$sequence; confirm; wait 1s; revoke; ", 64)+
+		"grant b B; wait 30s; grant c C; wait 5s; watch gap=true since=@-25s until=@-10s vacant=lapsed")
+	settled := s.track.Settle()
+	require.NotEmpty(t, settled)
+	w := tracker.Window{Interval: tracker.Between(start, s.Now)}
+	require.Equal(t, tracker.Figures{Led: 79 * time.Second, Downtime: 20 * time.Second, Outages: 1, Longest: between(74, 94)},
+		w.Sum(append(settled, s.track.All(w.Until, tracker.Present{})...)))
+}
