@@ -14,7 +14,7 @@ type Kind uint8
 const (
 	Led Kind = iota
 	Gap
-	erased // a correction that makes room for the open gap
+	erased // a correction that takes back work: for the open gap, or after the lapse of a job
 )
 
 // Period is a time in which a component was led, or needed a leader and had none.

@@ -200,7 +200,9 @@ func (t *Track) endedTerm(s *Step, c *view.Component) *Term {
 func (t *Track) correct(s *Step, c *view.Component, change *Change) {
 	if gap := s.LateGap; gap != nil {
 		change.Corrections = append(change.Corrections, Correction{Epoch: gap.Epoch, until: gap.Since, lapse: new(gap.Vacancy)})
-		if !c.IsJob() && (t.gap == nil || t.gap.since.After(gap.Since)) { // otherwise the open gap has grown
+		if c.IsJob() {
+			t.addCorrection(s, erased, gap.Period, nil)
+		} else if t.gap == nil || t.gap.since.After(gap.Since) { // otherwise the open gap has grown
 			story := &Story{Cause: gap.Candidate + Ending{}.WithLapse(&gap.Vacancy).verb(), Next: "the next holder", Vacancy: gap.Vacancy}
 			change.Gap = t.addCorrection(s, Gap, gap.Period, story)
 		}
