@@ -13,7 +13,7 @@ import (
 type Downtime struct {
 	view.Period        // Until is zero while it lasts
 	IsKnown     bool   // the election was observed all the time
-	After       Ending // of the leader before, if the downtime is over
+	After       Ending // of the leader before, if the downtime lay between the two
 	Delays      []Delay
 }
 
@@ -45,7 +45,7 @@ func (r *Reader) Downtime() *Downtime {
 
 	var before Term
 	last, wait := r.LastLeader(), &view.Wait{}
-	if last != nil && !last.isIdle {
+	if last != nil && !last.isIdle && !hasResumed(c.Term) {
 		before = last.Term(r.Find)
 	}
 	if n := c.Term.Notes; n != nil && n.Wait != nil {
@@ -70,10 +70,15 @@ func CrashLoopBefore(c *view.Component) (terms int, outage time.Duration) {
 		return 0, 0
 	}
 	s := c.Handover.Failures
-	if n := c.Term.Notes; n != nil && n.Wait != nil && n.Wait.Start().After(c.Term.Since) {
-		return 0, 0 // the leader has had a downtime of its own since
+	if hasResumed(c.Term) {
+		return 0, 0
 	}
 	return s.Count, c.LeaderlessUntil(c.Term.Since).Sub(s.Since)
+}
+
+// hasResumed reports whether the holder has had a downtime of its own within its term.
+func hasResumed(t *view.Term) bool {
+	return t.Notes != nil && t.Notes.Wait != nil && t.Notes.Wait.Start().After(t.Since)
 }
 
 // WasObservedAt reports whether a time is more than the first sight of the present leader.
