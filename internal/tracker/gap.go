@@ -70,9 +70,6 @@ func newGap(s *Step, c *view.Component, since time.Time) *openGap {
 // downSince returns the time at which a component lost its leader, or zero. Under older
 // rules only an alert shows that a lease has expired, and only while its term is open.
 func (t *Track) downSince(s *Step, c *view.Component) (since time.Time, isByAlert bool) {
-	if c.IsForgotten() {
-		return time.Time{}, false
-	}
 	if feature.Downtime.In(s.Rules) {
 		return s.Group.DownSince(c), false
 	}
