@@ -28,7 +28,7 @@ func TestYieldRules(t *testing.T) {
 		{"Transfer: before an exclusion", excludedWins + "transfer c", "yield c"},
 		{"Transfer: to one without checks", "join a; join b; grant a S1; transfer", "yield b"},
 		{"Transfer: not to one that has failed since", aLeads + "transfer b; health b fail", ""},
-		{"Transfer: not to one of two by a lock", aLeads + "join c; transfer b; " + byLock, ""},
+		{"Transfer: not to one that is unfit by the rules of a takeover", "join a; join b; grant a S1; transfer b; takeover 1", ""},
 		{"Transfer: not without a living standby", aIsElected + "transfer; overdue b", ""},
 		{"Transfer: by force to a superseded holder", "join a; join b; grant b S1; grant a S2; transfer b force=true", "yield b"},
 		{"Transfer: one that waits repeats no health yield", aIsElected + "join c; health a fail; decide; wait 30s; decide; transfer c; overdue c", ""},
