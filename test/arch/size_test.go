@@ -13,3 +13,12 @@ func TestProgramLinksNoClientset(t *testing.T) {
 	require.Contains(t, linked, "k8s.io/client-go/rest")
 	require.NotContains(t, linked, "k8s.io/client-go/kubernetes/scheme")
 }
+
+// Otherwise make test would compile for minutes longer.
+func TestTestsWithoutATagLinkNoClientset(t *testing.T) {
+	require.NotContains(t, heavyDeps(t, "-test", "./..."), "k8s.io/client-go/kubernetes/scheme")
+}
+
+func TestTestenvLinksNoServer(t *testing.T) {
+	require.Empty(t, heavyDeps(t, "./internal/testenv"))
+}
