@@ -55,7 +55,7 @@ test-rest: testenv
 
 # The suites in test/ start journald as a process, into which the race detector of a
 # test can't see. So the detector is for all other packages.
-OUTSIDE_TEST = $$(go list -find -tags $(1) ./... | grep -v '/journald/test/')
+OUTSIDE_TEST = $$(go list -find -tags $(1) ./... | grep -v -e /journald/test/ -e /testenv/cmd/)
 
 # Two lanes run at once, so that tests that wait for leases and elections leave the
 # processors to tests that compute.
