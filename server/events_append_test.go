@@ -314,31 +314,33 @@ func (h *harness) awaitSample() {
 }
 
 func TestNewGroupsAreLimited(t *testing.T) {
-	h := start(t, options{})
-	batch := func(first, n int) string {
-		var b strings.Builder
-		for i := first; i < first+n; i++ {
-			fmt.Fprintf(&b, `{"kind":"grant","group":"g%d","component":"c","candidate":"a","session":"S"}`+"\n", i)
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{})
+		batch := func(first, n int) string {
+			var b strings.Builder
+			for i := first; i < first+n; i++ {
+				fmt.Fprintf(&b, `{"kind":"grant","group":"g%d","component":"c","candidate":"a","session":"S"}`+"\n", i)
+			}
+			return b.String()
 		}
-		return b.String()
-	}
-	accepted, refused := 0, 0
-	for first := 0; first < 10_000; first += 500 {
-		a := h.do("POST", "/v1/events", "application/x-ndjson", batch(first, 500))
-		if a.status == http.StatusCreated {
-			accepted++
-			continue
+		accepted, refused := 0, 0
+		for first := 0; first < 10_000; first += 500 {
+			a := h.do("POST", "/v1/events", "application/x-ndjson", batch(first, 500))
+			if a.status == http.StatusCreated {
+				accepted++
+				continue
+			}
+			require.Equal(t, http.StatusTooManyRequests, a.status, a.body)
+			require.NotEmpty(t, a.header.Get("Retry-After"))
+			require.Contains(t, problemOf(t, a).Detail, "1000 new groups")
+			refused++
 		}
-		require.Equal(t, http.StatusTooManyRequests, a.status, a.body)
-		require.NotEmpty(t, a.header.Get("Retry-After"))
-		require.Contains(t, problemOf(t, a).Detail, "1000 new groups")
-		refused++
-	}
-	require.Equal(t, 2, accepted)
-	require.Equal(t, 18, refused)
-	require.Equal(t, view.Duplicate, h.appendAll(`{"kind":"grant","group":"g7","component":"c","candidate":"a","session":"S"}`)[0].Verdict,
-		"known groups are not limited")
-	require.Equal(t, view.Applied, h.projectorVerdict(t, 3))
+		require.Equal(t, 2, accepted)
+		require.Equal(t, 18, refused)
+		require.Equal(t, view.Duplicate, h.appendAll(`{"kind":"grant","group":"g7","component":"c","candidate":"a","session":"S"}`)[0].Verdict,
+			"known groups are not limited")
+		require.Equal(t, view.Applied, h.projectorVerdict(t, 3))
+	})
 }
 
 func (h *harness) projectorVerdict(t *testing.T, sequence uint64) view.Verdict {
