@@ -31,9 +31,12 @@ func BlankTile(level int) []byte {
 // SkipTo appends blank leaves until the tree has a size, in at most 510 steps for
 // each level. It does not pass on the tiles that equal [BlankTile].
 func (t *Tree) SkipTo(size uint64) {
-	for t.size < size {
-		level := min(bits.TrailingZeros64(t.size), bits.Len64(size-t.size)-1) / TileHeight
-		t.appendSubtree(level, blankNode(level))
+	var blank tlog.Hash
+	for level := -1; t.size < size; {
+		if next := min(bits.TrailingZeros64(t.size), bits.Len64(size-t.size)-1) / TileHeight; next != level {
+			level, blank = next, blankNode(next)
+		}
+		t.appendSubtree(level, blank)
 	}
 }
 
