@@ -1,4 +1,4 @@
-// The newest versions, for -modfile. Those of ../go.mod spare CI a second build.
+// The newest versions, for -modfile.
 module github.com/leadership-journal/journald/kube
 
 go 1.26.0
