@@ -137,7 +137,7 @@ func (n leases) object(i, revision int) *coordinationv1.Lease {
 			ResourceVersion: strconv.Itoa(revision), CreationTimestamp: metav1.Unix(1_800_000_000, 0),
 			ManagedFields: []metav1.ManagedFieldsEntry{{
 				Manager: "operator", Operation: "Update", APIVersion: "coordination.k8s.io/v1", FieldsType: "FieldsV1",
-				FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:acquireTime":{},"f:holderIdentity":{},"f:leaseDurationSeconds":{},"f:leaseTransitions":{},"f:renewTime":{}}}`),
+				FieldsV1: &metav1.FieldsV1{Raw: []byte(`{"f:spec":{"f:acquireTime":{},"f:holderIdentity":{},"f:leaseDurationSeconds":{},"f:leaseTransitions":{},"f:renewTime":{}}}`)},
 			}},
 		},
 		Spec: coordinationv1.LeaseSpec{

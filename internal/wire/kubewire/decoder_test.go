@@ -57,7 +57,7 @@ func newConfigMap(revision string, annotations, data map[string]string) *corev1.
 			Name: "leaders", Namespace: "flink", ResourceVersion: revision, Generation: 1 << 40, Annotations: annotations,
 			CreationTimestamp: metav1.Unix(1, 0), Labels: map[string]string{"a": "b"}, Finalizers: []string{"f"},
 			ManagedFields: []metav1.ManagedFieldsEntry{
-				{Manager: "m", FieldsV1: metav1.NewFieldsV1("{}")}, {Manager: "n", Time: new(metav1.Unix(1_800_000_000, 0))},
+				{Manager: "m", FieldsV1: &metav1.FieldsV1{Raw: []byte("{}")}}, {Manager: "n", Time: new(metav1.Unix(1_800_000_000, 0))},
 			},
 		},
 		Data: data, BinaryData: map[string][]byte{"bin": {0, 255}}, Immutable: &immutable,
