@@ -10,9 +10,12 @@
 package virtual
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"runtime"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,6 +48,7 @@ func Test(t *testing.T, test func(t *testing.T)) {
 
 	defer network.Simulate(nil)
 	defer useTransport(http.DefaultTransport)
+	defer forgiveLeakOfNATS()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))) // after the records of all fixtures
 		network.Simulate(&loopback{listeners: map[int]*listener{}})
@@ -52,6 +56,24 @@ func Test(t *testing.T, test func(t *testing.T)) {
 		t.Cleanup(func() { time.Sleep(linger) })
 		test(t)
 	})
+}
+
+// forgiveLeakOfNATS recovers from synctest's panic if only nats.go has left goroutines behind. Each
+// write to an object store starts one, which waits for ever if the write ends before it has first run.
+func forgiveLeakOfNATS() {
+	cause := recover()
+	if cause == nil {
+		return
+	}
+	stacks := make([]byte, 16<<20)
+	isOurs := func(stack string) bool {
+		return strings.Contains(stack, "synctest bubble") &&
+			(!strings.Contains(stack, "(nil chan)") || !strings.Contains(stack, ".resetPendingAcksOnReconnect("))
+	}
+	if !strings.Contains(fmt.Sprint(cause), "blocked goroutines remain") ||
+		slices.ContainsFunc(strings.Split(string(stacks[:runtime.Stack(stacks, true)]), "\n\n"), isOurs) {
+		panic(cause)
+	}
 }
 
 // Run is [testing.T.Run] for a subtest in virtual time.
