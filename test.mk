@@ -48,14 +48,16 @@ test-all: test ### install what is missing, and run all that CI runs (Debian, as
 test-rest: export PLATFORMS = linux/$(shell go env GOARCH) windows/arm64
 test-rest: testenv
 	@$(MAKE) --no-print-directory test-servers
-	@chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
+	@nice chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
 		failed=0; $(MAKE) --no-print-directory test-faults chaos || failed=1; \
 		wait $$! || { cat bin/lint.log; failed=1; }; exit $$failed
 	@$(MAKE) --no-print-directory test-release
 
 # The suites in test/ start journald as a process, into which the race detector of a
-# test can't see. So the detector is for all other packages.
+# test can't see. Nor has it anything to find in the packages that only compute.
 OUTSIDE_TEST = $$(go list -find -tags $(1) ./... | grep -v -e /journald/test/ -e /testenv/cmd/)
+SEQUENTIAL := view scenario/incident journal replay/foreign replay/seal replay/whatif replay/why internal/history/timeline internal/tracker
+CONCURRENT = $$(printf '%s\n' $(call OUTSIDE_TEST,servers) | grep -v $(SEQUENTIAL:%=-e '/journald/%$$'))
 
 # Two lanes run at once, so that tests that wait for leases and elections leave the
 # processors to tests that compute.
@@ -68,21 +70,23 @@ test-servers: testenv build elector releases race-packages ## run the tests on r
 # This compiles before any lease runs.
 .PHONY: race-packages
 race-packages:
-	@go list -export -test -deps -tags servers $(NO_INLINING) $(RACE) $(call OUTSIDE_TEST,servers) >/dev/null
+	@go list -export -test -deps -tags servers $(NO_INLINING) $(RACE) $(CONCURRENT) >/dev/null
 
-# Three packages run again, because the race detector leaves out their random cases.
+# Two packages run again, because the race detector leaves out their random cases.
 .PHONY: test-processes
 test-processes: build elector java
 	@failed=0; \
 	(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
-	$(PLAINTEST) ./view ./scenario ./internal/node/offline || failed=1; \
+	$(PLAINTEST) -tags servers $(SEQUENTIAL:%=./%) || failed=1; \
+	$(PLAINTEST) ./scenario ./internal/node/offline || failed=1; \
 	test/select servers none ./test/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
-	test/select servers 'none servers,race' $(call OUTSIDE_TEST,servers) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
+	test/select servers 'none servers,race' $(CONCURRENT) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed
 
 .PHONY: test-race
 test-race: build elector releases
-	@$(GOTEST) -p 3 -tags servers $(RACE) $(call OUTSIDE_TEST,servers)
+	@$(GOTEST) -p 3 -tags servers $(RACE) $(CONCURRENT)
+	@$(GOTEST) $(RACE) -run Concurrent ./view
 
 # The suites in test/load flood a server or start dozens of programs, so each runs alone.
 .PHONY: test-faults

@@ -45,6 +45,7 @@ func isolated(t *testing.T, scenario func()) {
 		_, err := exec.LookPath(tool)
 		require.NoError(t, err, "install it with `apt-get install -y iproute2 mount util-linux`")
 	}
+	machine.admit(t)
 	name := "chaos-" + strings.ReplaceAll(t.Name(), "/", "-") + "-"
 	dir, err := os.MkdirTemp(os.Getenv("CHAOS_DIR"), name) //nolint:usetesting // it outlives a failed test
 	require.NoError(t, err)
