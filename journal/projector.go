@@ -120,7 +120,7 @@ type Alert struct {
 	// Renewed is the holder's last renewal, if NoLeader is raised for an open
 	// term with an expired lease.
 	Renewed time.Time `json:"renewed,omitzero"`
-	// Proven is as in [LeaseEnd].
+	// Proven is as in [LeaseEnd]. For LeaderSilent it is the leader's last sign of life.
 	Proven time.Time `json:"proven,omitzero"`
 	// End is [EndUnmeasured] if that renewal may have been earlier, by an unknown time.
 	End string `json:"end,omitzero"`

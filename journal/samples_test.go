@@ -201,7 +201,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Renews", "Lapsed", "LastActive", "Origin"}, f.Name) ||
+			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}

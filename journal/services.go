@@ -36,6 +36,8 @@ type Join struct {
 	// Terms with an epoch up to Lapsed don't count, since the sender has seen their lease end.
 	Defers bool   `json:"defers,omitzero"`
 	Lapsed uint64 `json:"lapsed,omitzero"`
+	// Heartbeats promises them. journald then misses them even if it has seen none, as after its own restart.
+	Heartbeats bool `json:"heartbeats,omitzero"`
 	unknownMembers
 }
 

@@ -260,7 +260,8 @@ func (c *Core) Apply(r *journal.Record) view.Result {
 	if step := result.ClockStep; step != nil && step.Undone == 0 {
 		c.clockSteppedBack(step)
 	}
-	if _, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
+	if d, ok := r.Event.Data.(*journal.Takeover); ok && r.Err == nil {
+		c.leases.liveness.LastActive = d.LastActive
 		c.takeoverApplied(r.Sequence)
 		return result
 	}

@@ -35,7 +35,7 @@ func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
 		return nil
 	}
 	c := g.Components[r.Event.Component]
-	if c == nil || c.Term == nil || c.FromObserver() ||
+	if c == nil || c.Term == nil || c.FromObserver() || c.IsSilent() ||
 		c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() {
 		return nil
 	}

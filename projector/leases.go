@@ -97,7 +97,7 @@ type leaseTracker struct {
 type candidateKey struct{ group, name string }
 
 // candidateLease is the lease of one incarnation that has joined or holds a
-// managed term. In an external election only the field lastSeen is used.
+// term. In an external election it only tells whether the process is silent.
 type candidateLease struct {
 	holder view.Holder
 
@@ -110,10 +110,16 @@ type candidateLease struct {
 	duration time.Duration
 
 	expired          bool          // the lease was not renewed in time
-	lastSeen         time.Duration // time of the last heartbeat, health report or join
+	lastSeen         time.Duration // time of the last sign of life
 	ownsHeartbeatKey bool          // the key has had a heartbeat of this incarnation
 
 	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
+
+	// heartbeatAtSequence is the same for a heartbeat that a new watch can't merely have repeated.
+	// Unlike ownsHeartbeatKey, hasSentHeartbeat outlasts the loss of the bucket.
+	heartbeatAtSequence uint64
+	hasSentHeartbeat    bool
+	isMissed            bool // an alert ends with its next heartbeat
 
 	renewalCutoff *renewalCutoff // nil while the holder can still renew the lease
 	pendingExpiry *Expiry        // a requested tombstone without an answer
@@ -162,6 +168,9 @@ func (l *leaseTracker) reset() {
 		Stale:  map[view.Holder]time.Time{},
 		Lapsed: map[view.Holder]time.Time{},
 		Ended:  map[view.Holder]view.Ending{},
+
+		LastHeartbeat: l.lastHeartbeat,
+		LastActive:    l.liveness.LastActive,
 	}
 }
 
@@ -175,7 +184,7 @@ func (l *leaseTracker) restart() {
 }
 
 // trackGroup starts to track the leases of a group: those of all candidates,
-// and of all holders of managed terms.
+// and of all holders that must renew or repeat their terms.
 func (l *leaseTracker) trackGroup(g *view.Group) {
 	if !l.watchesHeartbeats {
 		return
@@ -186,13 +195,13 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 			l.leaseOf(g, candidate.Name, candidate.Incarnation)
 		}
 	}
-	if g.Policy.Election == policy.Managed {
-		for _, c := range g.Components {
-			if t := c.Term; t != nil {
-				l.leaseOf(g, t.Candidate, t.Incarnation)
-			}
+	for _, c := range g.Components {
+		if t := c.Term; t != nil && (g.Policy.Election == policy.Managed || t.IsRepeated()) {
+			l.reporterLease(g, t)
 		}
+		l.awaitSigns(g, c)
 	}
+	l.awaitSigns(g, nil)
 
 	for key, leases := range l.leases {
 		if key.group == g.Name {
@@ -220,7 +229,7 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 		nextCheckAt:      noDeadline,
 	}
 	if h, ok := l.heartbeats[key]; ok && h.Incarnation == incarnation {
-		lease.ownsHeartbeatKey = true
+		lease.ownsHeartbeatKey, lease.hasSentHeartbeat = true, true
 		lease.duration = h.Lease
 	}
 	l.leases[key] = append(l.leases[key], lease)
@@ -239,7 +248,10 @@ func (l *leaseTracker) checkSoon(lease *candidateLease) {
 // recordApplied updates the leases after a record was applied.
 func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	g := result.Group
-	if !l.watchesHeartbeats || result.Verdict != view.Applied {
+	if !l.watchesHeartbeats {
+		return
+	}
+	if l.noteReport(r, result); result.Verdict != view.Applied {
 		return
 	}
 
@@ -265,6 +277,8 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	case *journal.Leave:
 		// Its lease is dropped now, or rule NoLeader would depend on the time of the next check.
 		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
+	case *journal.Alert:
+		l.awaitSigns(g, result.Component)
 	case *journal.Clear:
 		// An alert for the whole group has ended. A holder that is now the only
 		// silent candidate may lose its lease.
@@ -295,7 +309,8 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 	lease.refreshLastSeen = true
 	lease.refreshRenewedAt = lease.refreshRenewedAt || l.newestEpoch(lease) == 0
 	l.checkSoon(lease)
-	if _, ended := l.liveness.Ended[lease.holder]; ended {
+	if _, ended := l.liveness.Ended[lease.holder]; ended || lease.isMissed {
+		lease.isMissed = false
 		l.view.Requeue(g.Name, name)
 	}
 }
@@ -365,6 +380,9 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 				l.keyRegained(lease)
 			}
 			l.handleHolderHeartbeat(lease, h, at)
+			if h.Until == 0 && previous.Revision != 0 {
+				l.noteNewHeartbeat(lease)
+			}
 		} else {
 			l.handleOtherIncarnationHeartbeat(lease, h, previous, at)
 		}
@@ -381,7 +399,7 @@ func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat,
 		l.checkSoon(lease)
 	}
 
-	lease.ownsHeartbeatKey = true
+	lease.ownsHeartbeatKey, lease.hasSentHeartbeat = true, true
 	lease.duration = h.Lease
 	if h.Until == 0 {
 		l.leaseRenewed(lease, at)
@@ -539,7 +557,7 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 // holds a term.
 func (l *leaseTracker) mustTrack(g *view.Group, lease *candidateLease) bool {
 	return hasJoined(g, lease.holder.Candidate, lease.holder.Incarnation) ||
-		l.newestEpoch(lease) != 0
+		l.newestEpoch(lease) != 0 || repeatsGrant(g, lease.holder)
 }
 
 // drop stops tracking a lease.
@@ -721,7 +739,7 @@ func (l *leaseTracker) endTerms(
 }
 
 // checkSilence updates the entry in Liveness.Stale. A candidate is silent after
-// the policy's health.staleAfter without a heartbeat, health report or join.
+// the policy's health.staleAfter without a sign of life.
 func (l *leaseTracker) checkSilence(
 	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
 ) {

@@ -21,6 +21,9 @@ func (p *Projector) provenUntil(h view.Holder) time.Time {
 	if len(p.core.View().ClockSteps()) > 0 && before.After(p.now()) {
 		before = time.Time{} // it is by the clock before a step
 	}
+	if !p.isManaged(h.Group) {
+		before, proof.before = time.Time{}, time.Time{} // these are about leases
+	}
 	if proof.until.IsZero() {
 		return before
 	}

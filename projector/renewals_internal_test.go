@@ -34,6 +34,7 @@ func TestRenewalsAfterABreakProveNoWork(t *testing.T) {
 	v.Apply(&journal.Record{Sequence: 1, Time: time.Now(), Event: journal.Event{
 		Group: "g", Data: &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}},
 	}})
+	v.Group("g").Policy.Election = policy.Managed
 	p := &Projector{core: NewCore(Options{View: v}), renewals: renewalLog{}, lastRecordReceivedAt: v.Time()}
 	start := time.Now().Add(-time.Hour)
 	renew := func(seconds ...int) time.Time {

@@ -1,6 +1,10 @@
 package projector
 
 import (
+	"slices"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -26,6 +30,68 @@ func (l *leaseTracker) heardSince(h view.Holder, sequence uint64) bool {
 		}
 	}
 	return true
+}
+
+// reporterLease returns the lease that has the signs of life of an open term.
+func (l *leaseTracker) reporterLease(g *view.Group, t *view.Term) *candidateLease {
+	return l.leaseOf(g, t.Candidate, g.Reporter(t).Incarnation)
+}
+
+// noteReport takes a service's grant for a sign of life, also if it only repeats the open term.
+func (l *leaseTracker) noteReport(r *journal.Record, result view.Result) {
+	d, isGrant := r.Event.Data.(*journal.Grant)
+	if !isGrant || d.Decision != nil || r.Event.Role() == journal.RoleObserver || !feature.SignsOfLife.In(l.view.Rules()) {
+		return
+	}
+	if result.Verdict != view.Applied && result.Verdict != view.Duplicate {
+		return
+	}
+	if c := result.Component; c != nil && c.Term != nil && c.Term.Candidate == d.Candidate {
+		lease := l.reporterLease(result.Group, c.Term)
+		lease.refreshLastSeen = true
+		l.checkSoon(lease)
+	}
+}
+
+func repeatsGrant(g *view.Group, h view.Holder) bool {
+	return slices.ContainsFunc(g.LedBy(h.Candidate), func(c *view.Component) bool { return c.Term.IsRepeated() && g.Reporter(c.Term) == h })
+}
+
+// awaitSigns marks the processes whose next heartbeat ends an alert of a component or, if that
+// is nil, of the group. Other heartbeats are too many to decide again after each.
+func (l *leaseTracker) awaitSigns(g *view.Group, c *view.Component) {
+	if c != nil {
+		if c.Term != nil && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "LeaderSilent" }) {
+			l.reporterLease(g, c.Term).isMissed = true
+		}
+		return
+	}
+	for _, k := range g.Candidates {
+		if k.Silent != nil && k.Joined != 0 {
+			l.leaseOf(g, k.Name, k.Incarnation).isMissed = true
+		}
+	}
+}
+
+func (l *leaseTracker) noteNewHeartbeat(lease *candidateLease) {
+	lease.heartbeatAtSequence = l.view.Sequence()
+	if lease.isMissed {
+		lease.isMissed = false
+		l.view.Requeue(lease.holder.Group, lease.holder.Candidate)
+		l.checkSoon(lease)
+	}
+}
+
+// lastHeartbeat implements [view.Liveness.LastHeartbeat]. A standby only knows who sends them.
+func (l *leaseTracker) lastHeartbeat(h view.Holder) (sequence uint64, hasSent bool) {
+	key := candidateKey{h.Group, h.Candidate}
+	for _, lease := range l.leases[key] {
+		if lease.holder == h {
+			return lease.heartbeatAtSequence, lease.hasSentHeartbeat
+		}
+	}
+	newest, ok := l.heartbeats[key]
+	return 0, ok && newest.Incarnation == h.Incarnation
 }
 
 // decidingLiveness is for real decisions only. Nobody answers the order of a dry run.

@@ -241,8 +241,8 @@ steps:
   - alive:   b
   - expect:
       view:      {web: {phase: granted, candidate: b, intent: {session: s1}}}
-      decisions: [{revoke: {session: s1, reason: expired}}, {grant: {candidate: b}}]
-      alerts:    [ObserversSilent, NoLeader]
+      decisions: [{clear: {name: ObserversSilent}}, {revoke: {session: s1, reason: expired}}, {grant: {candidate: b}}]
+      alerts:    [NoLeader]
 `, Options{}))
 }
 

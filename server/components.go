@@ -53,6 +53,7 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 		Phase:       c.Phase(),
 		State:       row.DisplayState(),
 		Ready:       service.Readiness(c),
+		LastHeard:   row.LastHeard,
 		Component:   *c,
 		Paused:      g.Paused,
 		PausedTill:  g.PausedTill,
@@ -123,6 +124,9 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	if row.UnobservedSince.IsZero() && !c.LeaderlessSince.IsZero() {
 		row.LeaderlessSince, row.Vacancy = c.LeaderlessSince, c.Vacancy().End
 		row.Overdue = now.Sub(c.LeaderlessSince) >= time.Duration(g.Policy.LeaderlessAfter)
+	}
+	if row.LastHeard = g.LastHeard(c, live); !row.LastHeard.IsZero() {
+		row.Unheard = now.Sub(row.LastHeard) > time.Duration(g.Policy.Health.StaleAfter)
 	}
 	if last := c.LastEndedTerm(); last != nil && c.Term == nil {
 		row.LastHolder = last.Candidate

@@ -45,6 +45,10 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	isSilent := leader.State == service.LeaderUnknown && !leader.LastHeard.IsZero()
+	if isSilent { // it keeps its traffic, since only its agent may have died
+		leader.State = service.LeaderConfirmed
+	}
 	if leader.State == service.LeaderConfirmed && !query.Has("at") && !s.vouchesForLease(leader) {
 		leader.State = service.LeaderUnknown
 	}
@@ -55,6 +59,8 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 	status := http.StatusOK
 	if leader.State != service.LeaderConfirmed {
 		status = http.StatusServiceUnavailable
+	} else if isSilent {
+		leader.State = service.LeaderUnknown
 	}
 	writeJSON(w, status, leader)
 	return nil
@@ -128,6 +134,9 @@ func requestedLeader(vr *history.Moment, r *http.Request) (leader *api.Leader, e
 		}
 		leader = service.CurrentLeader(g, c, live)
 		leader.Sequence, leader.AsOf = vr.NewestRecord, vr.AsOf
+		if leader.State == service.LeaderConfirmed {
+			leader.LastHeard = g.LastHeard(c, live)
+		}
 	})
 	return leader, err
 }

@@ -280,6 +280,9 @@ func componentRules(version int) []func(*decider) {
 	if feature.Jobs.In(version) {
 		rules = append(rules, (*decider).updateRunFailedAlert)
 	}
+	if feature.SignsOfLife.In(version) {
+		rules = append(rules, (*decider).updateAgentSilentAlert)
+	}
 	return rules
 }
 
@@ -330,6 +333,7 @@ const (
 	alertYieldBlocked       = "YieldBlocked"
 	alertOrderDropped       = "OrderDropped"
 	alertLeaderSilent       = "LeaderSilent"
+	alertAgentSilent        = "AgentSilent"
 	alertObserversSilent    = "ObserversSilent"
 	alertSoleUnhealthy      = "SoleUnhealthy"
 	alertLeaderUnpublished  = "LeaderUnpublished"
@@ -350,7 +354,7 @@ func (d *decider) updateUnconfirmedGrantAlert() {
 	// records.
 	if t == nil || t.Confirmed || d.component.FromObserver() || d.component.HasEnded() {
 		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
-	} else if d.deadlinePassed(maxTime(t.Since, t.notes().RecordedAt).Add(time.Duration(d.group.Policy.ConfirmWithin))) {
+	} else if d.deadlinePassed(t.recordedAt().Add(time.Duration(d.group.Policy.ConfirmWithin))) {
 		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
 			return t.Candidate + " was elected, and has not confirmed its address since " +
 				formatTime(t.Since)

@@ -260,10 +260,10 @@ func TestNoLeaderCause(t *testing.T) {
 	}
 }
 
-// LeaderSilent names the last sign of life that this instance has seen, else
+// Under version 6 of the rules, LeaderSilent names the last sign of life that this instance has seen, else
 // the time of the stale record.
 func TestLeaderSilentSince(t *testing.T) {
-	f := newTestJournal(t)
+	f := newTestJournalWithRules(t, 6)
 	for _, name := range []string{"k", "l"} {
 		f.publish("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
 		f.publish("", &journal.Health{Candidate: name, Incarnation: "1", Check: "disk", Status: "pass", Run: 1})

@@ -60,6 +60,11 @@ type TermNotes struct {
 	Wait *Wait `json:"wait,omitzero"`
 	// Clock is that of a holder that has not joined.
 	Clock *senderClock `json:"clock,omitzero"`
+	// RepeatedBy is the sequence of the newest repetition of its grant. IsRepeated is set once these are regular.
+	RepeatedBy uint64 `json:"repeatedBy,omitzero"`
+	IsRepeated bool   `json:"repeated,omitzero"`
+	// RestartedAt is the join of the holder's newest process, if that came while its yield was blocked.
+	RestartedAt time.Time `json:"restartedAt,omitzero"`
 }
 
 func (t *Term) notes() *TermNotes {
@@ -132,6 +137,7 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 	at = minTime(maxTime(at, maxTime(t.Since, t.Began.timeOrZero())), f.view.time).UTC()
 	t.Stopped = timestampOf(at)
+	c.endSilence(at)
 	if c.LeaderlessSince.IsZero() {
 		c.LeaderlessSince = at
 	}
@@ -311,6 +317,12 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 	if s == nil {
 		return nil
 	}
+	f.component.removeTermOverlap(s.ID)
+	return f.shortenTerm(s, d)
+}
+
+// shortenTerm moves the end of a superseded term to d.Since, and returns the gap that this leaves.
+func (f *recordApplier) shortenTerm(s *Session, d *journal.Watch) *LateGap {
 	gap := &LateGap{
 		Period:  Period{Since: maxTime(d.Since.UTC(), s.Period().Since), Until: s.Period().Until},
 		Vacancy: Vacancy{End: d.Vacant, RecordedAt: f.view.time},
@@ -321,7 +333,6 @@ func (f *recordApplier) applyLateGap(d *journal.Watch) *LateGap {
 	}
 	s.Until = timestampOf(gap.Since)
 	f.noteLateGap(gap)
-	f.component.removeTermOverlap(s.ID)
 	return gap
 }
 
@@ -375,8 +386,11 @@ func (c *Component) needsLeader() bool {
 // noteCleared keeps a component without candidates in need of a leader, although a revoke has removed its address.
 func (f *recordApplier) noteCleared(d *journal.Revoke) {
 	c, v := f.component, f.component.Vacancy()
-	isLoss := (d.Reason == reasonLockLost || d.Reason == reasonExpired) && d.Decision == nil
-	if isLoss && v.End == "" && !c.HasCandidates() && f.group.has(feature.Failures) {
+	isLoss := (d.Reason == reasonLockLost || d.Reason == reasonExpired) && d.Decision == nil && v.End == ""
+	if f.group.has(feature.FactualAlerts) && f.group.Policy.Election != policy.Managed {
+		isLoss = isLoss || f.group.isMissedWithoutAddress(c)
+	}
+	if isLoss && !c.HasCandidates() && f.group.has(feature.Failures) {
 		v.IsCleared, v.RecordedAt = true, f.view.time
 		c.mutableHandover().Vacancy = new(v)
 	}

@@ -102,6 +102,8 @@ func (f *recordApplier) applyObserverNote(d *journal.Watch) *LateGap {
 		i := Interruption{Observer: d.Target, Since: since, Reason: d.Reason}
 		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 	case open == nil:
+	case d.Until.IsZero() && c.IsSilent(): // it now lasts until the observer knows more
+		open.Observer, open.Reason = d.Target, d.Reason
 	case d.Until.IsZero():
 		open.Reason = d.Reason
 	case d.Until.After(d.Since):
@@ -126,10 +128,10 @@ func (c *Component) OpenInterruption() *Interruption {
 }
 
 // UnobservedSince returns the time since which the leader of a component is not
-// known, because its election can't be observed. Otherwise it returns the zero
-// time.
+// known, because its election can't be observed or it is silent. Otherwise it
+// returns the zero time.
 func (g *Group) UnobservedSince(c *Component) (since time.Time) {
-	if i := c.OpenInterruption(); i != nil && (g.Policy.Election != policy.Managed || c.IsFromBackup()) {
+	if i := c.OpenInterruption(); i != nil && (g.Policy.Election != policy.Managed || c.IsFromBackup() || c.IsSilent()) {
 		since = i.Since
 	}
 	if !g.IsOnlyObserved(c) {
@@ -212,7 +214,9 @@ func (i *Interruption) subtractFromPeriods(periods []Period) (rest []Period) {
 // component may be missing, or the zero time.
 func (g *Group) lastUnobservedTime(c *Component) (until time.Time) {
 	for _, i := range g.UnobservedPeriods(c) {
-		until = maxTime(until, i.Until)
+		if i.Observer != silenceObserver { // which hides no term
+			until = maxTime(until, i.Until)
+		}
 	}
 	return until
 }

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"math"
 	"time"
 
 	"github.com/leadership-journal/journald/policy"
@@ -28,8 +29,8 @@ type Liveness struct {
 	// Lapsed. If Since is zero, the maps are taken to be complete.
 	Since time.Time
 
-	// Stale has the silent candidates: those without a heartbeat, join or
-	// health report for the policy's staleAfter. The value is the time of
+	// Stale has the silent candidates: those without a heartbeat, join, health
+	// report or grant for the policy's staleAfter. The value is the time of
 	// the last one.
 	Stale map[Holder]time.Time
 
@@ -51,6 +52,13 @@ type Liveness struct {
 	// record with this sequence was applied. If it is nil, all have.
 	HeardSince func(h Holder, sequence uint64) bool
 
+	// LastHeartbeat returns the sequence of the newest record at a candidate's last heartbeat, and
+	// whether it has sent any. If it is nil, all that are not in Stale have just sent one.
+	LastHeartbeat func(Holder) (sequence uint64, hasSent bool)
+
+	// LastActive is that of the instance's [journal.Takeover].
+	LastActive time.Time
+
 	// ResumedAt is the time of the instance's takeover, or of the end of its last
 	// stall. Reports from before it may still be on their way.
 	ResumedAt time.Time
@@ -68,6 +76,13 @@ type Liveness struct {
 	// Singly asks for one decision at a time in all groups. It is for simulations, which
 	// apply each at once.
 	Singly bool
+}
+
+func (l Liveness) lastHeartbeat(h Holder) (sequence uint64, hasSent bool) {
+	if l.LastHeartbeat == nil {
+		return math.MaxUint64, true
+	}
+	return l.LastHeartbeat(h)
 }
 
 // ProvenUntil returns the last time at which the holder of a managed term is known to

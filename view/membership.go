@@ -88,6 +88,8 @@ type Candidate struct {
 	KnowsTermOrder bool `json:"knowsTermOrder,omitzero"`
 	// AsksManaged is set if its latest join has asked journald to elect.
 	AsksManaged bool `json:"asksManaged,omitzero"`
+	// SendsHeartbeats is set if its latest join has promised them.
+	SendsHeartbeats bool `json:"sendsHeartbeats,omitzero"`
 
 	// StopWithin is that of its join. Tick is set if it has joined as a job.
 	StopWithin policy.Duration `json:"stopWithin,omitzero"`
@@ -220,6 +222,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) judgement {
 
 	if k.Incarnation != d.Incarnation {
 		f.endOverlappingTermsOf(k)
+		f.noteRestart(k)
 		k.startIncarnation(d.Incarnation)
 	}
 	if k.Joined == 0 {
@@ -254,6 +257,7 @@ func (f *recordApplier) describeCandidate(k *Candidate, d *journal.Join) {
 	}
 	k.Components, k.Address, k.Priority, k.Labels = slices.Clone(d.Components), d.Address, d.Priority, d.Labels
 	k.AsksManaged = d.Managed && f.group.has(feature.ElectionConflict)
+	k.SendsHeartbeats = d.Heartbeats && f.group.has(feature.SignsOfLife)
 	if f.group.has(feature.SafeTransfers) {
 		k.StopWithin = d.StopWithin
 	}

@@ -16,7 +16,7 @@ const somebodyLeads = "there is a leader, or none is needed"
 // without a leader for longer than the policy allows, and clears it afterwards.
 func (d *decider) updateNoLeaderAlert() {
 	g, c := d.group, d.component
-	if !g.UnobservedSince(c).IsZero() {
+	if !g.UnobservedSince(c).IsZero() && !c.IsSilent() {
 		return // the election can't be observed, so there may well be a leader
 	}
 

@@ -424,6 +424,9 @@ func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 	if d.Name == alertYieldIgnored && c != nil {
 		c.exemptIgnoredYieldFromRateLimit()
 	}
+	if d.Name == alertLeaderSilent && c != nil && f.group.has(feature.SignsOfLife) {
+		f.group.beginSilence(c, minTime(d.Proven, f.view.time))
+	}
 	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
 		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
 		c.Term.mutableNotes().Lapsed = true
@@ -459,7 +462,7 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 	if f.component == nil {
 		f.allComponentsNeedEvaluation = true
 	} else {
-		f.component.resetStateBehindAlert(d.Name)
+		f.component.resetStateBehindAlert(d.Name, f.view.time)
 		t := f.component.Term
 		mayWork := t != nil && (!f.group.has(feature.Failures) || (t.Confirmed && f.component.needsLeader()))
 		if d.Reason == somebodyLeads && mayWork && t.HasLapsed() && !t.Released && !f.component.HasEnded() {
@@ -472,8 +475,10 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 // resetStateBehindAlert resets the state that has led to an alert, when the
 // alert is cleared. PublishedDrift takes three drifts, so each target keeps its
 // last two, and one more can raise the alert again.
-func (c *Component) resetStateBehindAlert(alert string) {
+func (c *Component) resetStateBehindAlert(alert string, now time.Time) {
 	switch {
+	case alert == alertLeaderSilent:
+		c.endSilence(now)
 	case alert == alertPublishedDrift:
 		for _, t := range c.Targets {
 			t.Drifts = keepNewest(t.Drifts, driftAlertThreshold-1)

@@ -107,6 +107,28 @@ func applyByRules(v *view.View, rules int, r journal.Record) view.Result {
 	return v.Apply(&r)
 }
 
+// A client of 0.3.0 folds by version 6 of the rules, and no second fold makes up for a difference.
+func TestClientsWithTermOrderAgree(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		current, older := view.New(), view.New()
+		for _, r := range newGenerator(t).journal() {
+			got, want := current.Apply(&r), applyByRules(older, 6, r)
+			require.Equal(t, want.Verdict, got.Verdict, "record %d", r.Sequence)
+			if got.Group == nil {
+				continue
+			}
+			require.Equal(t, want.Group.Version, got.Group.Version)
+			for name := range got.Group.Candidates {
+				a, b := standing.StateOf(older, r.Event.Group, name), standing.StateOf(current, r.Event.Group, name)
+				for i := range min(len(a.Terms), len(b.Terms)) {
+					a.Terms[i].Since = b.Terms[i].Since // times may be corrected
+				}
+				require.Equal(t, a, b)
+			}
+		}
+	})
+}
+
 // TestReleasedClientsAgree folds a journal as well by older rules, as a released client over
 // NATS does. Its group has no batches. Once the verdicts differ, rule ReleasedFold must know its version.
 func TestReleasedClientsAgree(t *testing.T) {

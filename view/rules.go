@@ -35,6 +35,7 @@ func (v *View) setRulesVersion(version int) {
 		return
 	}
 	beginsTermOrder := feature.TermOrder.In(version) && !feature.TermOrder.In(v.rulesVersion)
+	beginsSignsOfLife := feature.SignsOfLife.In(version) && !feature.SignsOfLife.In(v.rulesVersion)
 	v.rulesVersion = version
 	v.stateVersion = max(v.stateVersion, min(oldestSnapshotVersion+version-1, Version))
 
@@ -48,6 +49,9 @@ func (v *View) setRulesVersion(version int) {
 			c.updateLeaderless(g, v.time)
 			if beginsTermOrder {
 				g.assumeClaim(c)
+			}
+			if beginsSignsOfLife {
+				g.assumeSilence(c)
 			}
 		}
 		v.RequeueGroup(g.Name)

@@ -19,13 +19,12 @@ const maxSilentPerDecision = 100
 // Silence is not the same as failure: the service may be fine, and only its
 // reporting agent or the network down. So a silent candidate's health becomes
 // unknown, and by default a silent leader keeps its term and only causes an
-// alert (updateLeaderSilentAlert). If all candidates fall silent together, one
-// alert for the group replaces those for its leaders (updateAllSilentAlert).
+// alert (updateLeaderSilentAlert). If all candidates fall silent together, an
+// alert for the group says so (updateAllSilentAlert).
 func (d *decider) reportSilentCandidates() {
 	var overdue []*Candidate
 	for _, k := range d.group.Candidates {
-		_, isStale := d.liveness.Stale[k.holderKey(d.group)]
-		if isStale && k.reportsHealth() && k.Silent == nil {
+		if k.reportsHealth() && k.Silent == nil && d.isSilent(k.holderKey(d.group)) {
 			overdue = append(overdue, k)
 		}
 	}
@@ -44,6 +43,26 @@ func (d *decider) reportSilentCandidates() {
 	}
 }
 
+// isSilent reports whether a process has shown no sign of life for staleAfter, while journald was listening.
+func (d *decider) isSilent(h Holder) bool {
+	_, isStale := d.liveness.Stale[h]
+	return isStale && d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.Health.StaleAfter)))
+}
+
+// wasHeardSince reports whether a process has shown a sign of life after a record, and has not fallen silent again.
+func (d *decider) wasHeardSince(h Holder, sequence uint64) bool {
+	if _, isStale := d.liveness.Stale[h]; isStale {
+		return false
+	}
+	if k := d.group.Candidates[h.Candidate]; k != nil && k.Incarnation == h.Incarnation && k.Spoke > sequence {
+		return true
+	}
+	heartbeat, _ := d.liveness.lastHeartbeat(h)
+	return heartbeat >= sequence || slices.ContainsFunc(d.group.LedBy(h.Candidate), func(c *Component) bool {
+		return c.Term.notes().RepeatedBy > sequence
+	})
+}
+
 func compareByName(a, b *Candidate) int {
 	if a.Name < b.Name {
 		return -1
@@ -59,7 +78,7 @@ func (k *Candidate) reportsHealth() bool { return k.Joined != 0 && !k.Reported.I
 // candidates that became silent at the same time. Then the cause is probably
 // the network.
 func (d *decider) updateAllSilentAlert() {
-	if d.group.areAllSilent() {
+	if d.group.areAllSilent() && !d.hasSilentOneReturned() {
 		d.raiseAlert(alertObserversSilent, 0, func() string {
 			n, spread := d.group.timeBetweenFirstAndLastSilence()
 			return fmt.Sprintf("all %d agents went silent within %s, as by a common cause", n, spread)
@@ -67,6 +86,23 @@ func (d *decider) updateAllSilentAlert() {
 		return
 	}
 	d.clearAlert(alertObserversSilent, "not all agents are silent, or not since the same time", 0)
+}
+
+// hasSilentOneReturned reports whether a candidate is alive, although no health report has ended its
+// silence. Ending the alert takes a sign of life, and raising it takes this instance's own finding.
+func (d *decider) hasSilentOneReturned() bool {
+	if !d.group.has(feature.SignsOfLife) {
+		return false
+	}
+	raised := alertSequence(d.group.Alerts, alertObserversSilent)
+	for _, k := range d.group.Candidates {
+		switch h := k.holderKey(d.group); {
+		case !k.reportsHealth():
+		case raised == 0 && !d.isSilent(h), raised != 0 && d.wasHeardSince(h, raised):
+			return true
+		}
+	}
+	return false
 }
 
 // areAllSilent reports whether at least two candidates report health, and all
@@ -96,9 +132,9 @@ func (g *Group) timeBetweenFirstAndLastSilence() (n int, spread time.Duration) {
 	return n, last.Sub(first)
 }
 
-// updateLeaderSilentAlert raises or clears the alert LeaderSilent. A leader
-// with unknown health is not considered unhealthy.
-func (d *decider) updateLeaderSilentAlert() {
+// updateAgentAlert raises or clears an alert for a leader whose health reports have
+// stopped. A leader with unknown health is not considered unhealthy.
+func (d *decider) updateAgentAlert(name string) {
 	var leader *Candidate
 	if d.component.Term != nil {
 		leader = d.group.Candidates[d.component.Term.Candidate]
@@ -106,15 +142,15 @@ func (d *decider) updateLeaderSilentAlert() {
 
 	hasLeft := leader != nil && leader.Left != 0 && d.group.has(feature.CautiousSilence)
 	if leader == nil || leader.Silent == nil || hasLeft {
-		d.clearAlert(alertLeaderSilent, "the leader's agent was heard again, or it leads no more", 0)
+		d.clearAlert(name, "the leader's agent was heard again, or it leads no more", 0)
 		return
 	}
 	if isAlertActive(d.group.Alerts, alertObserversSilent) {
-		d.clearAlert(alertLeaderSilent, "all agents are silent, as by a common cause", 0)
+		d.clearAlert(name, "all agents are silent, as by a common cause", 0)
 		return
 	}
 
-	d.raiseAlert(alertLeaderSilent, leader.Silent.Sequence, func() string {
+	d.raiseAlert(name, leader.Silent.Sequence, func() string {
 		// Prefer the time of the last heartbeat. An instance that has just
 		// taken over doesn't know it, and uses the time of the record.
 		since := leader.Silent.Since

@@ -64,6 +64,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 		return f.acceptClaim(d, &n, ruling{})
 	case isOpen:
 		if isNews && d.Candidate == c.Term.Candidate {
+			f.noteRepeatedGrant(earlier)
 			f.renewClaim(&n, earlier)
 		}
 		return f.rejectOpenSession()

@@ -88,9 +88,12 @@ func (f *recordApplier) originOf(d *journal.Grant, observed bool) termOrigin {
 // beginTerm makes the term of a grant the open one.
 func (f *recordApplier) beginTerm(d *journal.Grant, observed bool, origin termOrigin) {
 	c := f.component
-	if f.continuesHolding(d, observed) {
+	switch {
+	case f.continuesHolding(d, observed):
 		f.renameTerm(d)
-	} else {
+	case c.IsSilent():
+		f.replaceSilentLeader(d, origin)
+	default:
 		f.supersedeTerm(d.Candidate, origin)
 		f.openTerm(d.Candidate, d.Session)
 	}

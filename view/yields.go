@@ -230,9 +230,30 @@ func (d *decider) yieldBlockedReason(successor string) string {
 // healthy, was told to yield, or has lost its term.
 func (d *decider) clearYieldBlockedAlert() {
 	t := d.component.Term
-	if t == nil || t.Yield != nil || t.Forced || !d.isHolderFailing() || d.isYieldPreventedByPause() {
+	if t == nil || t.Yield != nil || t.Forced || d.hasHolderRecovered() || d.isYieldPreventedByPause() {
 		d.clearAlert(alertYieldBlocked,
 			"the leader is healthy again, or is being replaced", 0)
+	}
+}
+
+// hasHolderRecovered reports whether the leader fails no more. One that was kept although it failed
+// must pass its checks for that, since its health is merely unknown after a silence or a restart.
+func (d *decider) hasHolderRecovered() bool {
+	t := d.component.Term
+	k := d.group.Candidates[t.Candidate]
+	if k == nil || t.Held == 0 || k.Rank != healthUnknown || d.isHolderFailing() || !d.group.has(feature.FactualAlerts) {
+		return !d.isHolderFailing()
+	}
+	// A process that reports no check for so long has none any more.
+	return len(k.Checks) == 0 && d.deadlinePassed(t.notes().RestartedAt.Add(time.Duration(d.group.Policy.Health.StaleAfter)))
+}
+
+// noteRestart dates the new process of a leader that was kept although it failed.
+func (f *recordApplier) noteRestart(k *Candidate) {
+	for _, c := range f.group.LedBy(k.Name) {
+		if c.Term.Held != 0 && f.group.has(feature.FactualAlerts) {
+			c.Term.mutableNotes().RestartedAt = f.view.time
+		}
 	}
 }
 
@@ -240,8 +261,8 @@ func (d *decider) clearYieldBlockedAlert() {
 // pause of the group prevents it.
 func (d *decider) isYieldPreventedByPause() bool {
 	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
-	return d.group.has(feature.PauseStopsYields) && d.group.Paused && wasBlocked && d.isYieldAllowed() &&
-		d.bestSuccessor() != ""
+	return d.group.has(feature.PauseStopsYields) && d.group.Paused && wasBlocked && d.isHolderFailing() &&
+		d.isYieldAllowed() && d.bestSuccessor() != ""
 }
 
 // MustYield reports whether the leader loses its lease if it does not yield in

@@ -164,6 +164,9 @@ func describeTerm(line lineWriter, c *api.Component, now time.Time) {
 	line("Term", "epoch %d, held by %s for %s, session %s",
 		t.Epoch, t.Candidate, formatAge(t.Since, now), t.Session)
 	line("Ready", "%s", strings.TrimSuffix(c.Ready+": "+t.ReadyReason, ": "))
+	if !c.LastHeard.IsZero() {
+		line("Heard", "%s ago; it sends no regular signs of life", formatAge(c.LastHeard, now))
+	}
 	if t.Released {
 		line("Released", "yes")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -283,6 +284,9 @@ func (g *getCommand) leaderColumns(now time.Time) []column[leaderRow] {
 			return formatAge(r.Since, now)
 		}},
 		{header: "ALERTS", minWidth: 17, cell: func(r *leaderRow) string {
+			if r.Unheard && len(r.Alerts) == 0 {
+				return "(last heard " + words.Time(r.LastHeard) + ")"
+			}
 			return orDash(alertText(r.Alerts, g.format == "wide"))
 		}},
 		{header: "SESSION", wide: true, cell: func(r *leaderRow) string { return orDash(r.Session) }},

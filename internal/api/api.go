@@ -132,10 +132,14 @@ type ComponentRow struct {
 	LeaseExpired bool    `json:"lapsed,omitzero"`   // the holder's lease has expired
 
 	// UnobservedSince is the time since which the leader is not known,
-	// because the election can't be observed.
+	// because the election can't be observed or the leader is silent.
 	UnobservedSince time.Time `json:"unobservedSince,omitzero"`
 	// UnobservedReason tells why, if that concerns this component alone.
 	UnobservedReason string `json:"unobservedReason,omitzero"`
+	// LastHeard is the last report of a leader that sends no regular signs of life, and so may have died since.
+	LastHeard time.Time `json:"lastHeard,omitzero"`
+	// Unheard tells that this is longer ago than the policy's staleAfter.
+	Unheard bool `json:"unheard,omitzero"`
 
 	// LeaderlessSince is set while the component needs a leader and has none.
 	// Overdue tells that this has lasted for the policy's leaderlessAfter.
@@ -302,8 +306,9 @@ type Component struct {
 	AsOf            time.Time        `json:"asOf,omitzero"` // set only for a past state
 	Group           string           `json:"group"`
 	Phase           string           `json:"phase"`
-	State           string           `json:"state"` // see [ComponentRow.DisplayState]
-	Ready           string           `json:"ready"` // true, false or unknown
+	State           string           `json:"state"`              // see [ComponentRow.DisplayState]
+	Ready           string           `json:"ready"`              // true, false or unknown
+	LastHeard       time.Time        `json:"lastHeard,omitzero"` // as in a [ComponentRow]
 	TargetSpecs     []journal.Target `json:"targetSpecs,omitempty"`
 	ObservedTargets []string         `json:"observed,omitempty"`   // targets that are only read
 	Paused          bool             `json:"paused,omitzero"`      // elections are paused for the group
@@ -331,6 +336,8 @@ type Leader struct {
 	Ready     string  `json:"ready"`
 	Released  bool    `json:"released,omitzero"` // the holder has stopped its work or left
 	Leader    *Intent `json:"leader,omitzero"`   // leader info that clients see
+	// LastHeard is the last sign of life of a leader that is silent, or sends no regular ones.
+	LastHeard time.Time `json:"lastHeard,omitzero"`
 
 	// Sequence and AsOf are set only if the request asked for a past state.
 	// They are the newest record in that state, and the moment that it shows.

@@ -21,11 +21,11 @@ const (
 	Failing    = "failing"
 )
 
-// AlertSeverity returns Critical if a component has no leader, if clients can't
+// AlertSeverity returns Critical if a component has no known leader, if clients can't
 // find it, or if an unhealthy leader can't be replaced. Other alerts are a Warning.
 func AlertSeverity(alert string) string {
 	switch alert {
-	case "NoLeader", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy", "RunFailed":
+	case "NoLeader", "LeaderSilent", "LeaderUnpublished", "YieldBlocked", "ObserversSilent", "TargetFailing", "SoleUnhealthy", "RunFailed":
 		return Critical
 	}
 	return Warning

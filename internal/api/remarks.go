@@ -24,6 +24,9 @@ func (r *ComponentRow) Remarks() []string {
 	if r.UnobservedReason != "" {
 		remarks = append(remarks, "not known: "+r.UnobservedReason)
 	}
+	if r.Unheard {
+		remarks = append(remarks, "last heard at "+formatTime(r.LastHeard))
+	}
 	if r.Unhealthy != "" {
 		remarks = append(remarks, r.Candidate+" is unhealthy: "+r.Unhealthy)
 	}

@@ -95,8 +95,8 @@ func (r *Recorder) unknown(key Key) unknownLeader {
 	r.mu.Unlock()
 	if !isCached {
 		r.journal.Read(func(v *view.View) {
-			if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
-				if i := g.Components[key.Component].OpenInterruption(); i != nil {
+			if c := v.Component(key.Group, key.Component); c != nil {
+				if i := c.OpenInterruption(); i != nil && !c.IsSilent() {
 					open = unknownLeader{i.Since, i.Reason}
 				}
 			}

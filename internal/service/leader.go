@@ -25,7 +25,7 @@ const (
 )
 
 // CurrentLeader returns the leader of a component. Its state is lapsed if the
-// holder's lease has expired, and unknown if the election is not observed.
+// holder's lease has expired, and unknown if the election is not observed or the holder is silent.
 func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
 	leader := leaderOf(g, c)
 	if leader.State == LeaderConfirmed && LeaseExpired(g, c, live) {
@@ -33,6 +33,9 @@ func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Le
 	}
 	if (c.FromObserver() || c.IsFromBackup()) && !g.UnobservedSince(c).IsZero() {
 		leader.State = LeaderUnknown
+	}
+	if leader.State == LeaderConfirmed && c.IsSilent() {
+		leader.State, leader.LastHeard = LeaderUnknown, c.OpenInterruption().Since
 	}
 	return leader
 }

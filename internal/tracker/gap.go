@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -32,7 +33,7 @@ type openGap struct {
 	since       time.Time
 	openedBy    uint64
 	isFirstWait bool
-	isByAlert   bool // since is that of [LeaseExpiredSince]
+	isByAlert   bool // since is that of [LeaseExpiredSince], or of an unconfirmed term
 }
 
 // updateGap ends, begins or moves the present downtime.
@@ -70,20 +71,38 @@ func newGap(s *Step, c *view.Component, since time.Time) *openGap {
 // downSince returns the time at which a component lost its leader, or zero. Under older
 // rules only an alert shows that a lease has expired, and only while its term is open.
 func (t *Track) downSince(s *Step, c *view.Component) (since time.Time, isByAlert bool) {
-	if feature.Downtime.In(s.Rules) {
+	var byAlert time.Time
+	switch {
+	case feature.FactualAlerts.In(s.Rules):
+		byAlert, since = unconfirmedSince(s.Group, c), s.Group.DownSince(c)
+	case feature.Downtime.In(s.Rules):
 		return s.Group.DownSince(c), false
+	default:
+		byAlert, since = LeaseExpiredSince(s.Group, c), c.LeaderlessSince
 	}
-	expired := LeaseExpiredSince(s.Group, c)
-	if since = cmp.Or(expired, c.LeaderlessSince); !since.IsZero() && t.gap != nil && t.gap.isByAlert {
+	if since = cmp.Or(byAlert, since); !since.IsZero() && t.gap != nil && t.gap.isByAlert {
 		return t.gap.since, true
 	}
-	return since, !expired.IsZero()
+	return since, !byAlert.IsZero()
+}
+
+// unconfirmedSince returns the start of an external term whose confirmation is overdue, or zero. Its
+// holder has the lock, so it stays in the history, but no client can have reached it.
+func unconfirmedSince(g *view.Group, c *view.Component) time.Time {
+	t := c.Term
+	if t == nil || t.Confirmed || g.Policy.Election == policy.Managed || c.HasEnded() ||
+		!slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "GrantedUnconfirmed" && a.Sequence > t.Epoch }) {
+		return time.Time{}
+	}
+	return t.Since
 }
 
 func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 	gap, until := t.gap, s.Now
 	t.gap = nil
 	switch {
+	case gap.isByAlert && feature.FactualAlerts.In(s.Rules): // the work began before the confirmation
+		until = later(s.OccurredAt, c.LeaderlessUntil(s.Now))
 	case feature.Downtime.In(s.Rules):
 		until = c.LeaderlessUntil(s.Now)
 	case c.Term == nil:
@@ -106,10 +125,13 @@ func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 }
 
 // updateWork ends or begins the time in which leaders work.
-func (t *Track) updateWork(s *Step, c *view.Component) {
+func (t *Track) updateWork(s *Step, c *view.Component, endedGap *Period) {
 	switch isLed := c.Term != nil && c.Term.Stopped == 0 && t.gap == nil && !c.HasEnded() && !c.IsForgotten(); {
 	case isLed && t.ledSince == 0:
 		t.ledSince = Nanos(c.LeaderlessUntil(s.Now))
+		if endedGap != nil && feature.FactualAlerts.In(s.Rules) {
+			t.ledSince = max(t.ledSince, endedGap.Until)
+		}
 	case !isLed && t.ledSince != 0:
 		t.addPeriod(s, Led, view.Period{Since: Time(t.ledSince), Until: t.workedUntil(s, c)}, nil)
 		t.ledSince = 0
@@ -150,7 +172,7 @@ const stoppedRenewing, steppedDown = " stopped renewing", " stepped down"
 // whyIdle tells why the holder of the open term does not work.
 func (t *Track) whyIdle(g *view.Group, c *view.Component) string {
 	switch e := t.OpenTerm(g, c).Ending; {
-	case t.gap.isByAlert:
+	case t.gap.isByAlert && (g.Policy.Election == policy.Managed || unconfirmedSince(g, c).IsZero()):
 		return stoppedRenewing
 	case e.IsOver && !c.Term.Released && e.verb() == steppedDown:
 		return " left"

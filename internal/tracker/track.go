@@ -127,7 +127,7 @@ func (t *Track) Update(s *Step, c *view.Component) (change Change) {
 	t.isOnlyObserved = s.Group.IsOnlyObserved(c)
 	t.updateTerm(s, c, &change)
 	t.updateGap(s, c, &change)
-	t.updateWork(s, c)
+	t.updateWork(s, c, change.Gap)
 	change.Unknown = t.updateInterruption(s, c)
 	if c == s.Component {
 		t.correct(s, c, &change)

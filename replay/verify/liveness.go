@@ -40,6 +40,11 @@ func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event)
 			return
 		}
 
+		if d, ok := e.Data.(*journal.Alert); ok && (d.Name == "LeaderSilent" || d.Name == "ObserversSilent") {
+			yield(view.Liveness{Stale: allSilent(g, c)})
+			return
+		}
+
 		// Leases matter only for components that journald elects itself.
 		if c == nil || g.Policy.Election != policy.Managed {
 			// A transfer passes over a better candidate that has not answered.
@@ -53,6 +58,18 @@ func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event)
 		leases.expireAll()
 		leases.enumerateForDecision(e.Data, yield)
 	}
+}
+
+// allSilent has the leader of a component or, if that is nil, all candidates.
+func allSilent(g *view.Group, c *view.Component) map[view.Holder]time.Time {
+	if c != nil && c.Term != nil {
+		return map[view.Holder]time.Time{g.Reporter(c.Term): placeholderLeaseExpiry()}
+	}
+	silent := map[view.Holder]time.Time{}
+	for _, k := range g.Candidates {
+		silent[view.Holder{Group: g.Name, Candidate: k.Name, Incarnation: k.Incarnation}] = placeholderLeaseExpiry()
+	}
+	return silent
 }
 
 // placeholderLeaseExpiry returns a nonzero time in the distant past, as a

@@ -161,16 +161,6 @@ func (s *simulation) nextDecision() (at time.Time, ok bool) {
 	return at, ok && at.After(s.now)
 }
 
-// staleAt returns the time at which a candidate has been silent for the
-// policy's staleAfter.
-func (s *simulation) staleAt(holder view.Holder, silence reportedSilence) time.Time {
-	g := s.view.Group(holder.Group)
-	if g == nil {
-		return silence.since
-	}
-	return silence.since.Add(time.Duration(g.Policy.Health.StaleAfter))
-}
-
 // adaptRecord returns a record in the form that fits the simulation, or nil if
 // the simulation ignores it and decides itself.
 func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Record, error) {
@@ -179,12 +169,13 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 	}
 
 	g := s.view.Group(r.Event.Group)
+	s.noteGrant(g, &r.Event)
 	switch d := r.Event.Data.(type) {
 	case *journal.Policy:
 		return s.adaptPolicy(r, d)
-	case *journal.Stale:
-		if applied {
-			s.noteSilence(g, d)
+	case *journal.Stale, *journal.Alert, *journal.Clear:
+		if applied && g != nil {
+			s.noteSilence(g, &r.Event)
 		}
 		return nil, nil
 	case *journal.Yield:
@@ -192,7 +183,7 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 			s.yieldedSessions[r.Event.Group+"/"+r.Event.Component] = d.Session
 		}
 		return nil, nil
-	case *journal.Hold, *journal.Alert, *journal.Clear, *journal.Forget:
+	case *journal.Hold, *journal.Forget:
 		return nil, nil
 	case *journal.Takeover: // the simulation forgets nothing, since its result has all components
 		return copyWithData(r, &journal.Takeover{Instance: d.Instance, Rules: d.Rules}), nil
@@ -344,18 +335,6 @@ func withDecision(data journal.Data, decision *journal.Decision) journal.Data {
 	return &copied
 }
 
-// noteSilence notes a candidate's silence that the journal reports.
-func (s *simulation) noteSilence(g *view.Group, d *journal.Stale) {
-	if g == nil {
-		return
-	}
-	candidate := g.Candidates[d.Candidate]
-	if candidate != nil && candidate.Incarnation == d.Incarnation {
-		holder := view.Holder{Group: g.Name, Candidate: d.Candidate, Incarnation: d.Incarnation}
-		s.silences[holder] = reportedSilence{since: d.Since, lastReportSequence: candidate.Spoke}
-	}
-}
-
 // copyLeaseState carries the state of the holder's lease over from the real
 // journal to the simulation.
 func (s *simulation) copyLeaseState(group, component string) {
@@ -446,26 +425,6 @@ func (s *simulation) handleProposal(proposal *view.Proposal, now time.Time) {
 		until = election.timeout
 	}
 	s.pendingElections[proposal.Group] = pendingElection{proposal: *proposal, timeout: until}
-}
-
-// markStale marks candidates as silent after the policy's staleAfter.
-func (s *simulation) markStale() {
-	for holder, silence := range s.silences {
-		g := s.view.Group(holder.Group)
-		candidate := g.Candidates[holder.Candidate]
-		isGone := candidate == nil || candidate.Incarnation != holder.Incarnation
-		// Stop tracking a silence once it is broken, or the view knows of it.
-		ended := isGone || candidate.Spoke != silence.lastReportSequence || candidate.Silent != nil
-		_, isStale := s.liveness.Stale[holder]
-		switch {
-		case ended:
-			delete(s.silences, holder)
-			delete(s.liveness.Stale, holder)
-		case !isStale && !s.staleAt(holder, silence).After(s.now):
-			s.liveness.Stale[holder] = silence.since
-			s.view.Requeue(holder.Group, holder.Candidate)
-		}
-	}
 }
 
 // isBusy reports whether a group can't decide now, because it waits for an

@@ -3,6 +3,7 @@ package why
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
@@ -17,7 +18,9 @@ import (
 // has lost sight of the election or of its leader.
 func (b *answerBuilder) addInterruption() {
 	since, cause := b.group.UnobservedSince(b.component), "the election has not been observed"
-	if i := b.component.OpenInterruption(); i != nil {
+	if i := b.component.OpenInterruption(); b.component.IsSilent() {
+		cause = i.Reason
+	} else if i != nil {
 		cause = i.Reason + ","
 	}
 	if since.IsZero() {
@@ -60,6 +63,10 @@ func (b *answerBuilder) addLeading(topic string, term *view.Term) {
 	}
 	b.addPoint(topic, b.grantCitations(term), "%s has led since %s.", name, words.Time(term.Since))
 	b.Points[len(b.Points)-1].Since = term.Since
+	heard := b.group.LastHeard(b.component, b.inquiry.Liveness)
+	if !heard.IsZero() && b.inquiry.Now.Sub(heard) > time.Duration(b.group.Policy.Health.StaleAfter) {
+		b.addPoint(topic, nil, "It was last heard at %s. It sends no regular signs of life, so it may have stopped since.", words.Time(heard))
+	}
 }
 
 // addStoppedHolder explains a term that is open although its holder works no more.

@@ -105,6 +105,8 @@ func checkLeader(t *testing.T, a *Answer, g *view.Group, c *view.Component) {
 	switch {
 	case c.Term == nil, c.Term.Released, g.HolderLeft(c.Term) != 0, c.Term.HasLapsed():
 		require.True(t, strings.HasPrefix(says, "Nobody "), says)
+	case c.IsSilent():
+		require.Contains(t, says, "The leader is unknown: "+c.Term.Candidate+" has been silent since")
 	case c.Term.Confirmed:
 		require.Equal(t, c.Term.Candidate+" has led since "+words.Time(c.Term.Since)+".", says)
 	default:

@@ -96,6 +96,13 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		if g != nil && d.Name == "NoLeader" {
 			inf.inferFromNoLeader(i, r, d, v)
 		}
+		if leader := joinedLeader(v, r); d.Name == "LeaderSilent" && leader != "" && !d.Proven.IsZero() {
+			inf.addSilence(i, leader, d.Proven)
+		}
+	case *journal.Clear:
+		if leader := joinedLeader(v, r); d.Name == "LeaderSilent" && leader != "" && g.Components[r.Event.Component].IsSilent() {
+			inf.endSilence(i, leader)
+		}
 	case *journal.Stale:
 		inf.addSilence(i, d.Candidate, laterTime(d.Since, inf.lastReportTime(i, d.Candidate)))
 	case *journal.Revoke:
@@ -115,6 +122,16 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		}
 		inf.endSilence(i, d.Candidate)
 	}
+}
+
+// joinedLeader returns the holder of a record's component if a run gives it heartbeats, or else "".
+func joinedLeader(v *view.View, r *journal.Record) string {
+	if c := v.Component(r.Event.Group, r.Event.Component); c != nil && c.Term != nil {
+		if k := v.Group(r.Event.Group).Candidates[c.Term.Candidate]; k != nil && k.Joined != 0 {
+			return k.Name
+		}
+	}
+	return ""
 }
 
 // insertStep schedules a step before record i, at the given time.

@@ -57,10 +57,11 @@ func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince 
 
 // addUnobserved warns if journald has lost sight of elections, and so does not know their leaders.
 func (j judge) addUnobserved() {
+	isSilence := func(a view.Alert) bool { return a.Name == "LeaderSilent" }
 	var count int
 	var last *api.ComponentRow
 	for i := range j.group.Components {
-		if c := &j.group.Components[i]; !c.UnobservedSince.IsZero() {
+		if c := &j.group.Components[i]; !c.UnobservedSince.IsZero() && !slices.ContainsFunc(c.Alerts, isSilence) {
 			count, last = count+1, c
 		}
 	}

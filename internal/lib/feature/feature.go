@@ -56,4 +56,7 @@ const (
 	FailingTerms     Feature = 6 // rules FailingTerms and CandidateFailing, and Balance waits after a leave
 	LockDelay        Feature = 6 // rule LockDelay
 	SafeTransfers    Feature = 6 // rules SignOfLife and Fallback, and a candidate's own time to stop
+
+	SignsOfLife   Feature = 7 // rules LeaderSilent and AgentSilent, and a repeated grant is a sign of life
+	FactualAlerts Feature = 7 // silence does not resolve YieldBlocked, NoLeader follows any revoke, and an unconfirmed term is downtime
 )

@@ -27,9 +27,9 @@ type candidate struct {
 	checks               map[string]*healthCheck
 	health               string    // overall health: "pass", "fail", or "" if unknown
 	lastReportSequence   uint64    // sequence of its latest join or health report
-	lastReportAt         time.Time // time of that record
 	leaseExpirySequence  uint64    // the journal's last sequence when its lease expired
 	silentSince          time.Time // zero unless it has stopped reporting
+	startedAt            time.Time // of its incarnation
 	usedAt               time.Time
 	heldDown             *holdDown
 	strikes              strikes
@@ -127,7 +127,7 @@ func (m *Model) join(d *journal.Join) string {
 		if k.incarnation != "" {
 			k.replacedIncarnations[k.incarnation] = true
 		}
-		k.incarnation = d.Incarnation
+		k.incarnation, k.startedAt = d.Incarnation, m.now
 		k.hasLeft = false
 		k.joinSequence = m.sequence
 		k.checks = map[string]*healthCheck{}
@@ -177,7 +177,7 @@ func (k *candidate) noteReport(m *Model) {
 		m.lastContact[p] = m.now
 	}
 	k.lastReportSequence = m.sequence
-	k.lastReportAt = m.now
+	m.lastReport[p] = m.now
 }
 
 // leave removes a candidate from the group (rule Leave). In a managed group
@@ -283,41 +283,6 @@ func (m *Model) isFailing(k *candidate) bool {
 	}
 	silenceIsFailure := m.policy.Health.SilentLeader == policy.Yield
 	return !k.silentSince.IsZero() && silenceIsFailure && !m.allSilent()
-}
-
-// isSilent reports whether a candidate that used to report health has not been
-// heard from for too long (rule CandidateSilent).
-func (m *Model) isSilent(k *candidate) bool {
-	lastHeard := latestTime(m.lastHeartbeatAt(k.process()), k.lastReportAt)
-	return k.joinSequence != 0 && len(k.checks) > 0 && m.hasElapsed(lastHeard, m.policy.Health.StaleAfter)
-}
-
-// allSilent reports whether all candidates that report health, and at least
-// two, fell silent at about the same time (rule ObserversSilent).
-func (m *Model) allSilent() bool {
-	var first, last time.Time
-	n := 0
-	for _, k := range m.candidates {
-		if k.joinSequence == 0 || len(k.checks) == 0 {
-			continue
-		}
-		since := k.silentSince
-		if since.IsZero() && m.isSilent(k) {
-			since = m.now // its silence is about to be recorded
-		}
-		if since.IsZero() {
-			return false
-		}
-
-		n++
-		if n == 1 || since.Before(first) {
-			first = since
-		}
-		if since.After(last) {
-			last = since
-		}
-	}
-	return n > 1 && last.Sub(first) <= time.Duration(m.policy.Health.StaleAfter)
 }
 
 // isStopping reports whether a candidate may still be working for a superseded

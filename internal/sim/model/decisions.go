@@ -41,7 +41,7 @@ func (m *Model) groupDecisions() (due []string) {
 			due = append(due, "stale "+name)
 		}
 	}
-	want := map[string]bool{"ObserversSilent": m.allSilent(), "CandidateFailing": m.needsCandidateFailingAlert()}
+	want := map[string]bool{"ObserversSilent": m.needsAllSilentAlert(), "CandidateFailing": m.needsCandidateFailingAlert()}
 	return append(due, alertChanges(m.alerts, want)...)
 }
 
@@ -186,10 +186,14 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 	// at once.
 	awaitsYield := c.alerts["YieldBlocked"] != 0 && !m.paused
 	want["YieldBlocked"] = shouldYield && (!canYield || awaitsYield)
+	if c.alerts["YieldBlocked"] != 0 && t.yieldBlocked && t.yield == nil && holder.health == "" && !m.isFailing(holder) {
+		mayHaveChecks := len(holder.checks) > 0 || !m.hasElapsed(holder.startedAt, m.policy.Health.StaleAfter)
+		want["YieldBlocked"] = mayHaveChecks && !t.forcedByOperator
+	}
 	want["YieldIgnored"] = m.needsYieldIgnoredAlert(c)
 	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.beganAt, m.policy.ConfirmWithin)
 	want["SoleUnhealthy"] = t.electedWhileFailing
-	want["LeaderSilent"] = !holder.silentSince.IsZero() && !holder.hasLeft && !m.allSilent()
+	want["LeaderSilent"] = m.needsLeaderSilentAlert(c)
 	return append(due, alertChanges(c.alerts, want)...)
 }
 

@@ -51,7 +51,7 @@ func (m *Model) forgetDecisions() (due []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.candidates)) {
 		k := m.candidates[name]
-		heard := latestTime(m.lastHeartbeatAt(k.process()), k.lastReportAt)
+		heard := latestTime(m.lastHeartbeatAt(k.process()), m.lastReport[k.process()])
 		isGone := k.joinSequence == 0 || m.hasElapsed(heard, max(m.forgetAfter/7, m.policy.Health.StaleAfter))
 		if isGone && !k.excluded && !m.anyOpenTerm(k.isHolderOf) && m.hasTimedOut(k.usedAt, m.forgetAfter) {
 			due = append(due, "forget "+name)

@@ -49,7 +49,9 @@ type Model struct {
 	components          map[string]*component
 	alerts              map[string]uint64     // active group alerts, with the records that raised them
 	lastContact         map[Process]time.Time // the latest record that counts as a heartbeat
-	endedLeases         map[Process]leaseEnd  // leases that can't be renewed
+	lastReport          map[Process]time.Time // the latest record that is a sign of life
+	silence             alertedSilence
+	endedLeases         map[Process]leaseEnd // leases that can't be renewed
 }
 
 // leaseEnd describes a lease that can no longer be renewed.
@@ -84,6 +86,7 @@ type component struct {
 	usedAt           time.Time
 	leaderlessSince  time.Time
 	loss             loss
+	silence          alertedSilence
 	failures         []failure // in a row
 	alerts           map[string]uint64
 }
@@ -98,6 +101,8 @@ type term struct {
 	workingSince         time.Time
 	stoppedAt            time.Time
 	failedAt             time.Time // of the last report of its failure
+	repeatSequence       uint64
+	isRepeated           bool // its grant is, regularly
 	confirmSequence      uint64
 	isDisowned           bool       // its holder has joined again since the grant
 	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
@@ -144,6 +149,7 @@ func New(p policy.Policy) *Model {
 		components:  map[string]*component{},
 		alerts:      map[string]uint64{},
 		endedLeases: map[Process]leaseEnd{},
+		lastReport:  map[Process]time.Time{},
 		lastContact: map[Process]time.Time{},
 	}
 }
@@ -268,6 +274,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
+		m.noteSilenceAlert(c, d.Name)
 		if d.Name == "CandidateFailing" {
 			m.alertedNames = m.failingNames()
 		}

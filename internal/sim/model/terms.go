@@ -22,6 +22,9 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		return "invalid"
 	}
 	isAdmitted := m.admit(c, d)
+	if t := c.term; d.Decision == nil && (isAdmitted || (t != nil && t.session == d.Session && t.Candidate == d.Candidate)) {
+		m.lastReport[m.candidate(d.Candidate).process()] = m.now
+	}
 	switch {
 	case c.term != nil && c.term.session == d.Session:
 		return "duplicate"
@@ -35,9 +38,10 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	k := m.candidate(d.Candidate)
 	if old := c.term; old != nil {
 		// The old leader may not know that it was replaced (rule Supersede).
+		wasSilent := c.alerts["LeaderSilent"] > old.epoch
 		m.endTerm(c, "superseded")
 		if old.Candidate != d.Candidate {
-			if d.Follows != old.session && d.Follows != journal.AnySession {
+			if d.Follows != old.session && d.Follows != journal.AnySession && !wasSilent {
 				c.overlappingTerms = append(c.overlappingTerms, old)
 			}
 			if !old.released {
@@ -218,7 +222,7 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 	if m.policy.OnRevoke == policy.Clear && c.intent != nil && c.intent.Session == d.Session {
 		c.intent = nil
 		isLoss := (d.Reason == "lost" || d.Reason == "expired") && d.Decision == nil
-		c.loss.isCleared = isLoss && c.loss == loss{} && !m.hasCandidate(c)
+		c.loss.isCleared = ((isLoss && c.loss == loss{}) || (!m.isManaged() && !c.loss.isOrderly)) && !m.hasCandidate(c)
 	}
 	return "applied"
 }

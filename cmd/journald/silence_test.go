@@ -1,0 +1,93 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
+)
+
+func (s *testServer) reportLeader(name string) {
+	s.t.Helper()
+	s.must("publish", "grant", "shop/web", "candidate="+name, "session="+name)
+	s.must("publish", "confirm", "shop/web", "candidate="+name, "session="+name, "address=http://"+name)
+}
+
+// routedLeader returns the answer of the route by which load balancers send traffic.
+func (s *testServer) routedLeader() string {
+	s.t.Helper()
+	request, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url+"/v1/groups/shop/components/web/leader", nil)
+	require.NoError(s.t, err)
+	answer, err := anyServer().Do(request)
+	require.NoError(s.t, err)
+	body, err := io.ReadAll(answer.Body)
+	require.NoError(s.t, err)
+	require.NoError(s.t, answer.Body.Close())
+	require.Equal(s.t, http.StatusOK, answer.StatusCode)
+	return string(body)
+}
+
+// dieAfterThreeReports returns a minute and a half after the last one.
+func (s *testServer) dieAfterThreeReports() {
+	s.t.Helper()
+	for range 3 {
+		s.reportLeader("a")
+		virtual.Advance(30 * time.Second)
+	}
+	virtual.Advance(59 * time.Second)
+	s.must("check")
+	virtual.Advance(2 * time.Second)
+}
+
+// Rule LeaderSilent.
+func TestAnswersAboutADeadPublisher(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t)
+		s.dieAfterThreeReports()
+		during := time.Now().Add(-time.Minute).Format(time.RFC3339)
+
+		require.Contains(t, s.run("check").out, "CRITICAL - LeaderSilent of shop/web: a has shown no sign of life since 2027-01-01T00:01:00Z")
+		require.Regexp(t, `shop/web +unknown +a +http://a`, s.must("get", "leaders"))
+		require.Regexp(t, `shop/web +unknown`, s.must("get", "leaders", "--at", during))
+		require.Contains(t, s.must("why", "shop/web"), "The leader is unknown: a has been silent since")
+		require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
+		require.Regexp(t, `"unobserved\w*": 9[01]`, s.must("report", "-o", "json"))
+		require.Regexp(t, `"state":"unknown".*"address":"http://a".*"lastHeard":"2027-01-01T00:01:00`, s.routedLeader())
+
+		s.reportLeader("b")
+		virtual.Advance(10 * time.Second)
+		s.must("check")
+		require.Contains(t, s.must("why", "shop/web"), "Nobody led for 91 s")
+		require.Regexp(t, `"downtime\w*": 9[01]`, s.must("report", "-o", "json"))
+		require.NotContains(t, s.must("get", "leaders", "--at", during), "confirmed")
+		s.must("verify")
+	})
+}
+
+func TestRetiredPublisherCanBeForgotten(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t)
+		s.dieAfterThreeReports()
+		require.Equal(t, checkCritical, s.run("check").code)
+		s.must("forget", "shop/web")
+		virtual.Advance(2 * time.Minute)
+		s.must("check")
+	})
+}
+
+func TestAnswersAboutAPublisherThatReportedOnce(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t)
+		s.reportLeader("a")
+		virtual.Advance(2 * time.Minute)
+		s.must("check")
+		require.Regexp(t, `shop/web +confirmed .*last heard .*00:00:00`, s.must("get", "leaders"))
+		require.Contains(t, s.must("why", "shop/web"), "It was last heard at")
+		require.Contains(t, s.must("describe", "shop/web"), "it sends no regular signs of life")
+		require.Regexp(t, `"state":"confirmed".*"lastHeard":"2027-01-01T00:00:00`, s.routedLeader())
+	})
+}

@@ -1,0 +1,109 @@
+package model
+
+import "time"
+
+// isUnheard reports whether the acting instance has had no sign of life from a process for staleAfter.
+func (m *Model) isUnheard(p Process) bool {
+	return m.hasElapsed(latestTime(m.lastHeartbeatAt(p), m.lastReport[p]), m.policy.Health.StaleAfter)
+}
+
+// isSilent reports whether a candidate that used to report health has not been
+// heard from for too long (rule CandidateSilent).
+func (m *Model) isSilent(k *candidate) bool {
+	return k.joinSequence != 0 && len(k.checks) > 0 && m.isUnheard(k.process())
+}
+
+// allSilent reports whether all candidates that report health, and at least
+// two, fell silent at about the same time (rule ObserversSilent).
+func (m *Model) allSilent() bool {
+	var first, last time.Time
+	n := 0
+	for _, k := range m.candidates {
+		if k.joinSequence == 0 || len(k.checks) == 0 {
+			continue
+		}
+		since := k.silentSince
+		if since.IsZero() && m.isSilent(k) {
+			since = m.now // its silence is about to be recorded
+		}
+		if since.IsZero() {
+			return false
+		}
+
+		n++
+		if n == 1 || since.Before(first) {
+			first = since
+		}
+		if since.After(last) {
+			last = since
+		}
+	}
+	return n > 1 && last.Sub(first) <= time.Duration(m.policy.Health.StaleAfter)
+}
+
+// alertedSilence is the record of an alert, and the heartbeats at that time.
+type alertedSilence struct {
+	sequence  uint64
+	revisions map[Process]uint64
+}
+
+func (m *Model) silenceOf(processes ...Process) alertedSilence {
+	s := alertedSilence{m.sequence, map[Process]uint64{}}
+	for _, p := range processes {
+		s.revisions[p] = m.Revision(p)
+	}
+	return s
+}
+
+// noteSilenceAlert keeps what tells a later sign of life from an earlier one.
+func (m *Model) noteSilenceAlert(c *component, name string) {
+	switch name {
+	case "LeaderSilent":
+		c.silence = m.silenceOf(m.reporter(c.term))
+	case "ObserversSilent":
+		var all []Process
+		for _, k := range m.candidates {
+			all = append(all, k.process())
+		}
+		m.silence = m.silenceOf(all...)
+	}
+}
+
+func (m *Model) hasReturned(p Process, s alertedSilence) bool {
+	k := m.candidate(p.Candidate)
+	hasRepeated := m.anyOpenTerm(func(t *term) bool { return k.isHolderOf(t) && t.repeatSequence > s.sequence })
+	hasRenewed := m.Revision(p) > s.revisions[p]
+	return !m.isUnheard(p) && (hasRepeated || hasRenewed || (k.process() == p && k.lastReportSequence > s.sequence))
+}
+
+func (m *Model) needsAllSilentAlert() bool {
+	isActive := m.alerts["ObserversSilent"] != 0
+	for _, k := range m.candidates {
+		if k.joinSequence != 0 && len(k.checks) > 0 && ((isActive && m.hasReturned(k.process(), m.silence)) || (!isActive && !m.isSilent(k))) {
+			return false
+		}
+	}
+	return m.allSilent()
+}
+
+// reporter returns the process whose signs of life count for a term.
+func (m *Model) reporter(t *term) Process {
+	if m.isManaged() {
+		return t.Process
+	}
+	return m.candidate(t.Candidate).process()
+}
+
+// needsLeaderSilentAlert models rule LeaderSilent for an open term.
+func (m *Model) needsLeaderSilentAlert(c *component) bool {
+	t, p := c.term, m.reporter(c.term)
+	switch raised := c.alerts["LeaderSilent"]; {
+	case !m.isHeld(t) || t.hasLapsed || (m.isManaged() && !t.confirmed):
+		return false
+	case raised != 0:
+		return raised > t.epoch && !m.hasReturned(p, c.silence)
+	case m.isManaged():
+		return m.isUnheard(p) && !m.hasLeaseExpired(t)
+	}
+	return m.isUnheard(p) && (t.isRepeated || m.candidate(t.Candidate).joinSequence != 0)
+}

@@ -1,0 +1,15 @@
+name: sick-leader-drops-its-checks
+about: A failing leader is restarted without health checks. Its old failure does not count for ever.
+policy: {election: external}
+steps:
+  - join:    {candidate: a}
+  - grant:   {component: web, candidate: a, session: S1}
+  - confirm: {component: web, session: S1, address: "http://a"}
+  - health:  {candidate: a, status: fail}
+  - health:  {candidate: a, status: fail}
+  - health:  {candidate: a, status: fail}
+  - join:    {candidate: a, incarnation: "2"}
+  - advance: 89s
+  - expect:  {alerts: [YieldBlocked]}
+  - advance: 1s
+  - expect:  {alerts: []}

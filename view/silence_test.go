@@ -1,0 +1,49 @@
+package view_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/view"
+)
+
+func neverHeard(view.Holder) (uint64, bool) { return 0, false }
+
+// The leader dies while journald is down, and its heartbeats are lost with the server.
+func TestDeathDuringAnOutage(t *testing.T) {
+	for join, isMissed := range map[string]bool{"join a": false, "join a heartbeats=true": true, "join a; health a pass": true} {
+		s := playScript(t, join+"; grant a S1; confirm; wait 2h")
+		s.Live.Since, s.Live.LastActive, s.Live.LastHeartbeat = s.Now, epoch.Add(time.Hour), neverHeard
+		require.NoError(t, s.Play("silent a; wait 90s; decide"))
+		require.Equal(t, isMissed, s.web().IsSilent(), join)
+		if isMissed {
+			require.Equal(t, epoch.Add(time.Hour-90*time.Second), s.group().UnobservedSince(s.web()))
+		} else {
+			require.Equal(t, epoch, s.group().LastHeard(s.web(), s.Live))
+		}
+	}
+}
+
+func TestStallIsNobodysSilence(t *testing.T) {
+	s := playScript(t, "join a; health a pass; grant a S1; confirm; silent a; wait 5m")
+	s.Live.ResumedAt = s.Now
+	require.NoError(t, s.Play("wait 89s"))
+	require.Empty(t, s.decide(t))
+	require.Empty(t, s.web().Alerts)
+	require.NoError(t, s.Play("wait 1s"))
+	require.Equal(t, "stale", s.decide(t))
+	require.True(t, s.web().IsSilent())
+}
+
+func TestSilenceFromBeforeAnUpgrade(t *testing.T) {
+	s := playScript(t, "takeover 6; join a; health a pass; grant a S1; confirm; silent a; wait 90s; decide")
+	require.False(t, s.web().IsSilent())
+	s.Live.LastHeartbeat = neverHeard
+	require.NoError(t, s.Play("takeover 7; alive a; decide"))
+	require.True(t, s.web().IsSilent())
+	require.NoError(t, s.Play("wait 1s; health a pass; decide"))
+	require.False(t, s.web().IsSilent())
+	require.Empty(t, s.web().Alerts)
+}

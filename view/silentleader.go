@@ -1,0 +1,244 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A leader whose regular signs of life have stopped may be dead, or only cut off. So it keeps
+// its term and its address, but who leads is not known from its last sign on (rule LeaderSilent).
+//
+// The alert's records begin and end that time. A record `stale` could not, because for
+// released clients only a health report ends one, and many leaders have no checks.
+
+// silenceObserver names the interruptions that the silence of a leader causes.
+const silenceObserver = "heartbeats"
+
+// IsSilent reports whether the leader is not known, because its signs of life have stopped.
+func (c *Component) IsSilent() bool {
+	i := c.OpenInterruption()
+	return i != nil && i.Observer == silenceObserver
+}
+
+// Reporter returns the process whose signs of life count for an open term. In an external election
+// that is the holder's newest one, since an agent may be restarted beside a service that keeps its lock.
+func (g *Group) Reporter(t *Term) Holder {
+	if k := g.Candidates[t.Candidate]; k != nil && g.Policy.Election != policy.Managed {
+		return k.holderKey(g)
+	}
+	return t.holderKey(g)
+}
+
+// IsRepeated reports whether the holder repeats its grant regularly.
+func (t *Term) IsRepeated() bool { return t.notes().IsRepeated }
+
+// noteRepeatedGrant is called for a new report of the open term. A retry soon after the first one
+// promises no further reports, and neither do reports that are too rare for the policy.
+func (f *recordApplier) noteRepeatedGrant(earlier *claim) {
+	if !f.group.has(feature.SignsOfLife) {
+		return
+	}
+	t, now, staleAfter := f.component.Term, f.view.time, time.Duration(f.group.Policy.Health.StaleAfter)
+	t.mutableNotes().RepeatedBy = f.record.Sequence
+	if earlier != nil && now.Sub(earlier.Heard.time()) < staleAfter && now.Sub(t.recordedAt()) >= staleAfter/10 {
+		t.Notes.IsRepeated = true
+	}
+	if isAlertActive(f.group.Alerts, alertObserversSilent) {
+		f.view.queue.add(f.group, nil)
+	}
+}
+
+func (t *Term) recordedAt() time.Time { return maxTime(t.Since, t.notes().RecordedAt) }
+
+// expectsSigns reports whether the holder of an open term has promised regular signs of life.
+func (g *Group) expectsSigns(t *Term, live Liveness) bool {
+	if g.Policy.Election == policy.Managed || t.IsRepeated() {
+		return true
+	}
+	k := g.Candidates[t.Candidate]
+	if k == nil || k.Joined == 0 {
+		return false
+	}
+	_, hasHeartbeats := live.lastHeartbeat(k.holderKey(g))
+	return hasHeartbeats || k.SendsHeartbeats || k.reportsHealth()
+}
+
+// isSeenInLock reports whether journald watches the lock of the open term, and so would see its renewals stop.
+func (g *Group) isSeenInLock(c *Component) bool {
+	if g.Policy.Election == policy.Managed {
+		return false
+	}
+	if lock := c.observedLock(); c.FromObserver() || (lock != nil && len(g.Unobserved) == 0 && lock.matchesTermHolder(c)) {
+		return true
+	}
+	return slices.ContainsFunc(g.Targets, func(spec journal.Target) bool {
+		t := c.Targets[spec.Name]
+		return t != nil && ((spec.Guarded && t.Holder != "") || (spec.Observe && (&ObservedLock{Holder: t.Entry}).matchesTermHolder(c)))
+	})
+}
+
+// lastSeenInLock returns the time until which an observer may have seen the leader renew its lock, or zero.
+func (g *Group) lastSeenInLock(c *Component) time.Time {
+	lock := c.observedLock()
+	switch {
+	case lock == nil:
+		return time.Time{}
+	case len(g.Unobserved) > 0:
+		return g.Unobserved[0].Since
+	}
+	return lock.Since
+}
+
+// isLed reports whether the journal has a leader of the component, and no word of its stop.
+func (g *Group) isLed(c *Component) bool {
+	t := c.Term
+	return t != nil && g.isWorking(t) && !t.Released && g.HolderLeft(t) == 0 && !c.HasEnded()
+}
+
+// LastHeard returns the time of a leader's last report if nothing would show its death. Otherwise it returns zero.
+func (g *Group) LastHeard(c *Component, live Liveness) time.Time {
+	if !g.has(feature.SignsOfLife) || !g.isLed(c) || g.expectsSigns(c.Term, live) || g.isSeenInLock(c) {
+		return time.Time{}
+	}
+	return g.lastRecordedSign(c)
+}
+
+// lastRecordedSign returns the time of the newest grant or health report of the open term's holder.
+func (g *Group) lastRecordedSign(c *Component) time.Time {
+	t := c.Term
+	at := maxTime(t.recordedAt(), t.Began.timeOrZero())
+	if report := c.Evidence.claimOf(t.Session); report != nil {
+		at = maxTime(at, report.Heard.time())
+	}
+	if k := g.Candidates[t.Candidate]; k != nil && k.holderKey(g) == g.Reporter(t) {
+		at = maxTime(at, k.Reported)
+	}
+	return at.UTC()
+}
+
+// lastSign returns the last time at which a silent leader is known to have run.
+func (d *decider) lastSign() time.Time {
+	g, live := d.group, d.liveness
+	holder := g.Reporter(d.component.Term)
+	heard := live.Stale[holder]
+	if live.Proven != nil && !live.Proven(holder).IsZero() {
+		heard = minTime(heard, live.Proven(holder))
+	} else if heard.Sub(live.Since) < clockTolerance {
+		// This instance has never heard it, and the one before had not found it silent.
+		heard = cmp.Or(live.LastActive, live.Since).Add(-time.Duration(g.Policy.Health.StaleAfter))
+	}
+	return maxTime(heard, g.lastRecordedSign(d.component)).UTC()
+}
+
+// updateLeaderSilentAlert raises or clears the alert LeaderSilent. An instance that has
+// just taken over finds nobody silent, so only a new sign of life shows that the leader is back.
+func (d *decider) updateLeaderSilentAlert() {
+	g, c, t := d.group, d.component, d.component.Term
+	if !g.has(feature.SignsOfLife) {
+		d.updateAgentAlert(alertLeaderSilent)
+		return
+	}
+	switch raised := alertSequence(c.Alerts, alertLeaderSilent); {
+	case !g.isLed(c):
+		d.clearAlert(alertLeaderSilent, "the silent leader is known to lead no more", 0)
+	case raised != 0 && raised < t.Epoch:
+		d.clearAlert(alertLeaderSilent, t.Candidate+" has begun a new term", t.Epoch)
+	case g.isSeenInLock(c):
+		d.clearAlert(alertLeaderSilent, "the leader is seen to hold its lock", 0)
+	case raised != 0:
+		if d.wasHeardSince(g.Reporter(t), raised) {
+			d.clearAlert(alertLeaderSilent, "the leader was heard again", 0)
+		}
+	case d.isSilent(g.Reporter(t)) && g.expectsSigns(t, d.liveness) && !d.hasLeaseRunOut():
+		d.raiseLeaderSilentAlert()
+	}
+}
+
+// hasLeaseRunOut reports whether a managed leader must have stopped, which is a case for rule NoLeader.
+func (d *decider) hasLeaseRunOut() bool {
+	end := d.leaseExpiredSince()
+	return !end.IsZero() && !end.After(d.now)
+}
+
+func (d *decider) raiseLeaderSilentAlert() {
+	t, seen := d.component.Term, d.group.lastSeenInLock(d.component)
+	if !d.deadlinePassed(seen.Add(time.Duration(d.group.Policy.Health.StaleAfter))) {
+		return
+	}
+	since := maxTime(d.lastSign(), seen)
+	reason := t.Candidate + " has shown no sign of life since " + formatTime(since) + ", and nobody else is known to lead"
+	d.decidedEvents = []journal.Data{&journal.Alert{Name: alertLeaderSilent, Reason: reason, Proven: since}}
+	d.causeSequences = []uint64{t.Epoch}
+}
+
+// updateAgentSilentAlert warns of a leader that is seen to hold its lock, but whose health is no longer known.
+func (d *decider) updateAgentSilentAlert() {
+	switch c := d.component; {
+	case !d.group.isLed(c), isAlertActive(c.Alerts, alertLeaderSilent):
+		d.clearAlert(alertAgentSilent, "the leader is no longer seen to hold its lock", 0)
+	case d.group.isSeenInLock(c), isAlertActive(c.Alerts, alertAgentSilent):
+		d.updateAgentAlert(alertAgentSilent)
+	}
+}
+
+// beginSilence makes the leader of a component unknown from a time on, unless it is already.
+func (g *Group) beginSilence(c *Component, since time.Time) {
+	if !g.isLed(c) || c.OpenInterruption() != nil {
+		return
+	}
+	h := c.mutableHandover()
+	if n := len(h.Interruptions); n > 0 {
+		since = maxTime(since, h.Interruptions[n-1].Until)
+	}
+	i := Interruption{Observer: silenceObserver, Since: maxTime(since, c.Term.Since).UTC(), Reason: c.Term.Candidate + " has been silent"}
+	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
+}
+
+// assumeSilence gives its unknown time to an alert from before rule LeaderSilent had one.
+func (g *Group) assumeSilence(c *Component) {
+	for _, a := range c.Alerts {
+		if a.Name == alertLeaderSilent {
+			g.beginSilence(c, a.Since)
+		}
+	}
+}
+
+// endSilence ends the unknown time of a silent leader, if there is one. Nothing is left of it
+// if the leader turns out to have stopped at its last sign.
+func (c *Component) endSilence(at time.Time) {
+	if !c.IsSilent() {
+		return
+	}
+	if i := c.OpenInterruption(); at.Sub(i.Since) > clockTolerance/2 {
+		i.Until = at
+		return
+	}
+	c.Handover.Interruptions = c.Handover.Interruptions[:len(c.Handover.Interruptions)-1]
+}
+
+// replaceSilentLeader opens the term of a grant. That shows that the silent leader has lost
+// its lock, so the unknown time becomes a gap with the grant as its bound (rule Downtime).
+func (f *recordApplier) replaceSilentLeader(d *journal.Grant, origin termOrigin) {
+	c := f.component
+	since := c.OpenInterruption().Since
+	c.endSilence(since)
+	f.supersedeTerm(d.Candidate, origin)
+	f.openTerm(d.Candidate, d.Session)
+	if s := c.SupersededAfter(since); s != nil {
+		f.lateGap = f.shortenTerm(s, &journal.Watch{Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed})
+		c.endOverlap(s.ID)
+	}
+}
+
+// alertSequence returns the sequence of the record that has raised an active alert, or 0.
+func alertSequence(alerts []Alert, name string) uint64 {
+	if i := slices.IndexFunc(alerts, func(a Alert) bool { return a.Name == name }); i >= 0 {
+		return alerts[i].Sequence
+	}
+	return 0
+}
