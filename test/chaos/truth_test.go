@@ -20,6 +20,7 @@ var (
 	// lockLife is the time from the last renewal of any lock to its lapse.
 	lockLife        time.Duration
 	leaderlessAfter time.Duration
+	staleAfter      time.Duration // of the elections without an observer
 	// A long outage leaves some seconds in which `check` must not be OK.
 	longOutage time.Duration
 )
@@ -39,7 +40,7 @@ func TestTruth(t *testing.T) {
 
 func compareWithTruth(t *testing.T, size int, life time.Duration) {
 	isolated(t, func() {
-		lockLife, leaderlessAfter = life, life+2*time.Second
+		lockLife, staleAfter, leaderlessAfter = life, life+time.Second, life+2*time.Second
 		longOutage = leaderlessAfter + alertWithin + 3*time.Second
 		w := newWorld(t, size)
 		w.play(w.everywhere(crashLeader))

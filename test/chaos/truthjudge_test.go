@@ -146,6 +146,10 @@ func (w *world) judge() {
 				t.unobserved = append(t.unobserved, n)
 			}
 		}
+		if e.isUnobserved {
+			t.comparePages()
+			continue
+		}
 		before := total
 		t.compareTimes()
 		if compared := total.compared - before.compared; compared < whole.length()/3 {
@@ -537,16 +541,16 @@ func (t *trial) isCatchingUp(at time.Time) bool {
 func (e *election) isAbout(subject string) bool { return subject == e.group || subject == e.String() }
 
 // compareAlerts demands a cause for each critical concern of `check`, and for
-// each NoLeader in the journal, however short it was.
+// each NoLeader and LeaderSilent in the journal, however short it was.
 func (w *world) compareAlerts(total *counts) {
 	var replay struct{ Entries []entry }
 	w.fetch("alerts.json", &replay, "replay", "--only", "alert,clear")
 	for _, n := range replay.Entries {
-		if n.What == "alert" && n.Name == "NoLeader" && n.Time.After(w.began) {
+		if n.What == "alert" && isPage(n.Name) && n.Time.After(w.began) {
 			total.alerts++
 			w.demandDelivery(n)
 			if c := (concern{Name: n.Name, About: n.Group + "/" + n.Component}); !w.hasCause(c, moment(n.Time)) {
-				w.failf("%s: NoLeader was raised at %s without a cause", c.About, clock(n.Time))
+				w.failf("%s: %s was raised at %s without a cause", c.About, n.Name, clock(n.Time))
 			}
 		}
 	}
@@ -570,6 +574,9 @@ func (w *world) hasCause(n concern, at span) bool {
 		return true
 	}
 	return slices.ContainsFunc(w.elections, func(e *election) bool {
+		if n.Name == "LeaderSilent" && e.isUnobserved {
+			return e.isAbout(n.About) && e.mayBeSilent(at)
+		}
 		if n.Name != "NoLeader" {
 			return (n.About == "" || e.isAbout(n.About)) && e.couldNotKnow(at)
 		}

@@ -56,22 +56,24 @@ func newWorld(t *testing.T, size int) *world {
 	w := &world{cluster: newCluster(t, 0, 0), size: size, program: setting[string](t, "CHAOS_PROGRAM"), web: &http.Client{Timeout: time.Second}}
 	t.Chdir(w.dir)
 	t.Cleanup(w.endWorkload)
-	namespace := w.startKubernetes()
+	namespace, unobserved := w.startKubernetes()
 	w.startStores()
 	config := fmt.Sprintf(`
 defaults: {policy: {leaderlessAfter: %s, flapping: 1000}}
-groups: [{name: managed, policy: {election: managed, lease: {duration: %s, renewEvery: 1s}}}]
+groups:
+  - {name: managed, policy: {election: managed, lease: {duration: %s, renewEvery: 1s}}}
+  - {name: %s, policy: {lease: {renewEvery: 1s}, health: {staleAfter: %s}}}
 kubernetes: {kubeconfig: %s}
 observe:
   kubernetes: {namespaces: [%s]}
   etcd: {servers: [%q], prefix: /apps}
   consul: {servers: [%q], prefix: apps}
-`, leaderlessAfter, lockLife, w.kubeconfig, namespace, etcdURL, consulURL)
+`, leaderlessAfter, lockLife, unobserved, staleAfter, w.kubeconfig, namespace, etcdURL, consulURL)
 	if size > 1 {
 		config += w.createTokens([]string{
 			"reported-1", "reported-2", "reported-skewed-1", "reported-skewed-2", "half-reported-1",
 			"agent-1", "agent-2", "candidate-skewed-1", "candidate-skewed-2",
-			"run-1", "run-2", "run-alone-1", "kube-1", "kube-2", "kube-alone-1",
+			"run-1", "run-2", "run-alone-1", "kube-1", "kube-2", "kube-alone-1", "publisher-1", "publisher-2", "publisher-alone-1",
 		})
 	}
 	w.startJournald(config + w.startWebhook())
@@ -91,6 +93,8 @@ observe:
 		{name: "run-alone", store: w.journald, group: "managed", kinds: []string{"run"}},
 		{name: "kube", store: w.apiServer, group: namespace, kinds: []string{"kube", "kube"}},
 		{name: "kube-alone", store: w.apiServer, group: namespace, kinds: []string{"kube"}},
+		{name: "publisher", store: w.apiServer, group: unobserved, kinds: []string{"reporter", "reporter"}, isUnobserved: true},
+		{name: "publisher-alone", store: w.apiServer, group: unobserved, kinds: []string{"reporter"}, isUnobserved: true},
 	} {
 		w.add(e)
 	}
@@ -168,7 +172,7 @@ func signalTo(p *process, signal syscall.Signal) {
 	}
 }
 
-func (w *world) startKubernetes() (namespace string) {
+func (w *world) startKubernetes() (namespace, unobserved string) {
 	k := kubeenv.NewKubernetes(w.t)
 	w.kubeconfig = kubeenv.Kubeconfig(w.t, k.Config)
 	apiServer, etcd := w.processID("kube-apiserver"), w.processID("etcd")
@@ -185,7 +189,7 @@ func (w *world) startKubernetes() (namespace string) {
 			apiServer = w.processID("kube-apiserver")
 		},
 	}
-	return kubeenv.Namespace(w.t, k.Config)
+	return kubeenv.Namespace(w.t, k.Config), kubeenv.Namespace(w.t, k.Config)
 }
 
 // processID finds a program among the processes of the scenario, which sees no others.
@@ -223,10 +227,11 @@ func (w *world) startStores() {
 
 // election is a component with one or two workers, and the truth about it.
 type election struct {
-	w           *world
-	name, group string
-	store       *server  // which is journald in a managed group
-	kinds       []string // of the workers
+	w            *world
+	name, group  string
+	store        *server  // which is journald in a managed group
+	kinds        []string // of the workers
+	isUnobserved bool     // journald has only their reports
 
 	component string
 	workers   []*contender
