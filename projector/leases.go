@@ -83,7 +83,9 @@ type leaseTracker struct {
 
 	// heartbeats has the newest heartbeat of each candidate. It is also
 	// updated while another instance acts.
-	heartbeats map[candidateKey]Heartbeat
+	heartbeats map[candidateKey]receivedHeartbeat
+
+	updatedAt time.Duration // the time of the last update
 
 	// leases has one lease for each incarnation of a candidate. After a restart
 	// there can be several, while the old process still holds a term.
@@ -95,6 +97,11 @@ type leaseTracker struct {
 }
 
 type candidateKey struct{ group, name string }
+
+type receivedHeartbeat struct {
+	Heartbeat
+	receivedAt time.Duration
+}
 
 // candidateLease is the lease of one incarnation that has joined or holds a
 // term. In an external election it only tells whether the process is silent.
@@ -155,7 +162,7 @@ type renewalCutoff struct {
 }
 
 func newLeaseTracker(v *view.View) *leaseTracker {
-	return &leaseTracker{view: v, heartbeats: map[candidateKey]Heartbeat{}}
+	return &leaseTracker{view: v, heartbeats: map[candidateKey]receivedHeartbeat{}}
 }
 
 // reset forgets the state that only an active core needs.
@@ -348,7 +355,7 @@ func (l *leaseTracker) watchStarted() {
 		for _, lease := range leases {
 			lease.refreshRenewedAt = true
 			lease.refreshLastSeen = true
-			lease.ownsHeartbeatKey = false
+			lease.ownsHeartbeatKey, lease.heardAtSequence = false, 0
 			lease.renewalCutoff = nil
 			lease.earlierRenewalCutoffs = nil
 			lease.pendingExpiry = nil
@@ -368,11 +375,11 @@ func (l *leaseTracker) watchLost() {
 // heartbeatReceived handles a new heartbeat of a candidate.
 func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 	key := candidateKey{h.Group, h.Candidate}
-	previous := l.heartbeats[key]
+	previous := l.heartbeats[key].Heartbeat
 	if h.Revision <= previous.Revision {
 		return
 	}
-	l.heartbeats[key] = h
+	l.heartbeats[key] = receivedHeartbeat{h, at}
 
 	for _, lease := range l.leases[key] {
 		if lease.holder.Incarnation == h.Incarnation {
@@ -508,6 +515,7 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 		return noDeadline
 	}
 
+	l.updatedAt = at
 	toCheck := l.leasesToCheck
 	l.leasesToCheck = nil
 	for _, lease := range toCheck {
@@ -666,7 +674,7 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 	}
 
 	h := l.heartbeats[candidateKey{lease.holder.Group, lease.holder.Candidate}]
-	if h.Revision != 0 && isFromNewerIncarnation(g, lease, h) {
+	if h.Revision != 0 && isFromNewerIncarnation(g, lease, h.Heartbeat) {
 		// A newer incarnation has the key already. A tombstone would
 		// end its lease instead.
 		lastRenewal := lease.renewedAt

@@ -2,6 +2,7 @@ package projector
 
 import (
 	"slices"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
@@ -94,9 +95,21 @@ func (l *leaseTracker) lastHeartbeat(h view.Holder) (sequence uint64, hasSent bo
 	return 0, ok && newest.Incarnation == h.Incarnation
 }
 
+// isUnheard implements [view.Liveness.IsUnheard].
+func (l *leaseTracker) isUnheard(h view.Holder) bool {
+	key := candidateKey{h.Group, h.Candidate}
+	overdue := l.updatedAt - 3*time.Duration(l.view.Group(h.Group).Policy.Lease.RenewEvery)
+	if newest, ok := l.heartbeats[key]; ok && newest.Incarnation == h.Incarnation && newest.receivedAt >= overdue {
+		return false
+	}
+	return !slices.ContainsFunc(l.leases[key], func(lease *candidateLease) bool {
+		return lease.holder == h && lease.heardAtSequence != 0 && lease.lastSeen >= overdue
+	})
+}
+
 // decidingLiveness is for real decisions only. Nobody answers the order of a dry run.
 func (c *Core) decidingLiveness() view.Liveness {
 	live := c.Liveness()
-	live.HeardSince = c.leases.heardSince
+	live.HeardSince, live.IsUnheard = c.leases.heardSince, c.leases.isUnheard
 	return live
 }

@@ -183,8 +183,8 @@ func (d *decider) endTerm(reason string, next *Candidate) {
 
 // successor returns the next leader: the candidate that the yield names if it
 // can still take over, or else the best other one. The old leader is reelected
-// in two cases only: the others are not eligible or keep failing, or it has yielded or
-// restarted and is now healthier than all of them.
+// only if the others are not eligible or keep failing, if it has yielded or restarted and
+// is now a better choice than all of them, or by rule Resume.
 func (d *decider) successor() *Candidate {
 	t := d.component.Term
 	if y := t.Yield; y != nil && y.To != t.Candidate {
@@ -207,8 +207,11 @@ func (d *decider) bestAfterHolder() *Candidate {
 	if holder != nil && d.failureSortKey(holder) != d.failureSortKey(next) {
 		return d.bestCandidate(func(k *Candidate) bool { return k == holder || k == next })
 	}
+	if holder != nil && d.resumes(holder, next) {
+		return holder
+	}
 	mayFollowItself := holder != nil && (t.Yield != nil || holder.Incarnation != t.Incarnation)
-	if mayFollowItself && holder.healthSortKey() < next.healthSortKey() {
+	if mayFollowItself && cmp.Or(d.doubtSortKey(holder)-d.doubtSortKey(next), holder.healthSortKey()-next.healthSortKey()) < 0 {
 		return holder
 	}
 	return next
@@ -255,7 +258,7 @@ func (d *decider) isAliveWithOldWorkStopped(k *Candidate) bool {
 }
 
 // bestCandidate returns the best of the candidates for which the function
-// allowed returns true, or nil. Of those whose terms don't keep failing, healthy ones come first, then those that
+// allowed returns true, or nil. Of those that neither keep failing nor are in doubt, healthy ones come first, then those that
 // are not held down, then those with a higher priority, then those that joined
 // earlier.
 func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
@@ -271,6 +274,7 @@ func (d *decider) bestCandidate(allowed func(*Candidate) bool) *Candidate {
 func (d *decider) isBetterCandidate(a, b *Candidate) bool {
 	order := cmp.Or(
 		cmp.Compare(d.failureSortKey(a), d.failureSortKey(b)),
+		cmp.Compare(d.doubtSortKey(a), d.doubtSortKey(b)),
 		cmp.Compare(a.healthSortKey(), b.healthSortKey()),
 		cmp.Compare(d.holdDownSortKey(a), d.holdDownSortKey(b)),
 	)

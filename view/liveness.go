@@ -56,6 +56,10 @@ type Liveness struct {
 	// whether it has sent any. If it is nil, all that are not in Stale have just sent one.
 	LastHeartbeat func(Holder) (sequence uint64, hasSent bool)
 
+	// IsUnheard reports whether a candidate has missed three heartbeats, or has sent none since
+	// they were lost. Its lease may still run. If it is nil, all were heard.
+	IsUnheard func(Holder) bool
+
 	// LastActive is that of the instance's [journal.Takeover].
 	LastActive time.Time
 

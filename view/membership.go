@@ -68,6 +68,7 @@ type Candidate struct {
 	Reported time.Time         `json:"reported,omitzero"` // time of the last accepted health run
 	Silent   *Silence          `json:"silent,omitzero"`   // nil unless it has stopped reporting
 	HeldDown *HoldDown         `json:"heldDown,omitzero"` // delays its reelection; may be nil
+	Recovery recovery          `json:"recovery,omitzero"`
 
 	// Spoke is the sequence of the candidate's latest sign of life: a join or
 	// an accepted health run.
@@ -390,6 +391,7 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) judgement {
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence
 	k.Silent = nil
+	f.noteRecovery(k)
 	if d.Status == healthPass {
 		f.noteHealthPassed(k)
 	}

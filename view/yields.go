@@ -77,16 +77,22 @@ func (d *decider) carryOutTransfer(order *Transfer) {
 // (rules HealthYield, UnfitGrant and YieldBlocked).
 func (d *decider) yieldIfUnhealthy() {
 	t := d.component.Term
-	if !t.Unfit && !d.isHolderFailing() {
+	isFailing := d.isHolderFailing() || d.hasHolderFailedLast()
+	if !t.Unfit && !isFailing {
 		return
 	}
 
 	successor := d.bestSuccessor()
+	if successor != "" && d.group.has(feature.SharedFaults) {
+		if successor = d.healthierSuccessor(); successor == "" {
+			return // the leader's next run decides
+		}
+	}
 	switch {
 	case t.Unfit && successor != "" && d.mayReplaceLeaderElectedUnfit():
 		reason := t.Candidate + "'s last health check had failed when it was elected"
 		d.orderYield(successor, reason, d.healthFailureSequences(failuresSinceLastPass)...)
-	case !d.isHolderFailing():
+	case !isFailing:
 	// The leader has failed a health run, but not enough in a row to count as
 	// unhealthy.
 	case successor != "" && d.isYieldAllowed():

@@ -30,6 +30,7 @@ steps:
       alerts:  [YieldBlocked]
       without: [yield]
   - health:  {candidate: es-2, incarnation: 3, status: pass, run: 1}
+  - health:  {candidate: es-1, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:   {master: {candidate: es-1, session: S1, yield: {to: es-2}}}
       alerts: []

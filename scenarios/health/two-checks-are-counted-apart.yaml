@@ -30,6 +30,7 @@ steps:
       alerts:  [YieldBlocked]
       without: [yield]
   - health:  {candidate: m-2, check: store, status: pass}
+  - health:  {candidate: m-1, check: store, status: fail, reason: no answer} # rule SharedFault
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S1, yield: {to: m-2}}}
       alerts:  []

@@ -28,6 +28,7 @@ steps:
       alerts:  [YieldBlocked]
       without: [yield]
   - health:  {candidate: node-1, status: pass}
+  - health:  {candidate: node-2, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:   {primary: {candidate: node-2, yield: {to: node-1}}}
       alerts: []

@@ -22,6 +22,7 @@ steps:
       alerts:  [YieldBlocked]
       without: [yield]
   - health:  {candidate: m-3, status: pass}
+  - health:  {candidate: m-1, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S1, yield: {to: m-3}}}
       alerts:  []

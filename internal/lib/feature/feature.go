@@ -59,4 +59,6 @@ const (
 
 	SignsOfLife   Feature = 7 // rules LeaderSilent and AgentSilent, and a repeated grant is a sign of life
 	FactualAlerts Feature = 7 // silence does not resolve YieldBlocked, NoLeader follows any revoke, and an unconfirmed term is downtime
+	SharedFaults  Feature = 7 // rule SharedFault
+	SteadyLeaders Feature = 7 // rules Resume and Doubt
 )

@@ -30,6 +30,9 @@ type candidate struct {
 	leaseExpirySequence  uint64    // the journal's last sequence when its lease expired
 	silentSince          time.Time // zero unless it has stopped reporting
 	startedAt            time.Time // of its incarnation
+	hasFailed            bool      // since its last recovery
+	recoverySequence     uint64
+	recoveredAt          time.Time
 	usedAt               time.Time
 	heldDown             *holdDown
 	strikes              strikes
@@ -41,6 +44,7 @@ type candidate struct {
 type healthCheck struct {
 	lastRun       uint64 // number of the latest run
 	fails, passes int    // consecutive results
+	lastFailure   uint64 // sequence of the latest failed run
 	lastRunFailed bool   // the latest run failed
 }
 
@@ -231,6 +235,7 @@ func (m *Model) applyHealthRun(d *journal.Health) string {
 	c.lastRunFailed = d.Status == "fail"
 	if c.lastRunFailed {
 		c.fails++
+		c.lastFailure = m.sequence
 		c.passes = 0
 	} else {
 		c.fails = 0
@@ -246,6 +251,10 @@ func (m *Model) applyHealthRun(d *journal.Health) string {
 		k.health = "fail"
 	case allPass:
 		k.health = "pass"
+	}
+
+	if k.hasFailed = k.hasFailed || k.lastHealthRunFailed(); k.hasFailed && k.isHealthy() {
+		k.hasFailed, k.recoverySequence, k.recoveredAt = false, m.sequence, m.now
 	}
 
 	// Clear the flags that last only until the candidate has recovered.
@@ -283,6 +292,16 @@ func (m *Model) isFailing(k *candidate) bool {
 	}
 	silenceIsFailure := m.policy.Health.SilentLeader == policy.Yield
 	return !k.silentSince.IsZero() && silenceIsFailure && !m.allSilent()
+}
+
+// mayShareFault reports whether a standby's recovery is newer than the leader's failures (rule SharedFault).
+func (m *Model) mayShareFault(standby, leader *candidate) bool {
+	for _, c := range leader.checks {
+		if c.fails > 0 && c.lastFailure > standby.recoverySequence {
+			return false
+		}
+	}
+	return leader.silentSince.IsZero() && !m.hasElapsed(standby.recoveredAt, m.policy.Health.StaleAfter)
 }
 
 // isStopping reports whether a candidate may still be working for a superseded

@@ -133,16 +133,25 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 
 	holder := m.candidate(t.Candidate)
 	rateLimited := m.countInHealthWindow(c.yieldTimes) >= m.policy.Health.MaxYields
-	mustYield := (t.grantedWhileUnfit && !m.paused) || (m.isFailing(holder) && !rateLimited)
+	hasFailedLast := t.yieldBlocked && !holder.silentSince.IsZero() && holder.lastHealthRunFailed()
+	mustYield := (t.grantedWhileUnfit && !m.paused) || ((m.isFailing(holder) || hasFailedLast) && !rateLimited)
+	if healthier := m.healthierSuccessors(c); mustYield && !t.forcedByOperator && len(healthier) > 0 {
+		return healthier[0].name, true
+	}
 	successors := m.aliveCandidates(m.successors(c, nil))
 	isUnwanted := t.grantedWhileExcluded && holder.excluded && !rateLimited && !m.paused
-	if !mustYield && m.anyOpenTerm(func(o *term) bool { return o.Candidate == t.Candidate && o.grantedAsLastResort }) {
+	if m.anyOpenTerm(func(o *term) bool { return o.Candidate == t.Candidate && o.grantedAsLastResort }) {
 		successors = slices.DeleteFunc(successors, func(k *candidate) bool { return k.lastJoinSequence < t.epoch })
 	}
-	if len(successors) > 0 && (mustYield && !t.forcedByOperator || isUnwanted) {
+	if len(successors) > 0 && isUnwanted {
 		return successors[0].name, true
 	}
 	return "", false
+}
+
+func (m *Model) healthierSuccessors(c *component) []*candidate {
+	holder := m.candidate(c.term.Candidate)
+	return slices.DeleteFunc(m.aliveCandidates(m.successors(c, nil)), func(k *candidate) bool { return m.mayShareFault(k, holder) })
 }
 
 // aliveCandidates returns the candidates that have not missed their heartbeat.
@@ -176,6 +185,9 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 
 	holder := m.candidate(t.Candidate)
 	_, canYield := m.yieldDue(c)
+	awaitsRun := len(m.aliveCandidates(m.successors(c, nil))) > 0 && len(m.healthierSuccessors(c)) == 0
+	isLimited := c.alerts["YieldBlocked"] != 0 && m.countInHealthWindow(c.yieldTimes) >= m.policy.Health.MaxYields
+	canYield = canYield || (awaitsRun && !isLimited)
 	shouldYield := m.isFailing(holder) && t.yield == nil && !t.forcedByOperator
 	if shouldYield && !canYield && !t.yieldBlocked {
 		due = append(due, "hold "+t.session)

@@ -169,12 +169,54 @@ func (m *Model) best(c *component, eligible []*candidate, old *term, afterTimeou
 	return slices.MinFunc(eligible, func(a, b *candidate) int {
 		return cmp.Or(
 			cmp.Compare(m.strikeSortKey(a), m.strikeSortKey(b)),
+			cmp.Compare(boolToInt(m.resumes(c, b, a)), boolToInt(m.resumes(c, a, b))),
 			cmp.Compare(formerHolderPenalty(a, old), formerHolderPenalty(b, old)),
+			cmp.Compare(m.doubtSortKey(c, a), m.doubtSortKey(c, b)),
 			cmp.Compare(healthSortKey(a), healthSortKey(b)),
 			cmp.Compare(boolToInt(isHolder(a, old)), boolToInt(isHolder(b, old))),
 			cmp.Compare(boolToInt(m.isHeldDown(a)), boolToInt(m.isHeldDown(b))),
 			m.byPriority(a, b))
 	})
+}
+
+// doubtSortKey models rule Doubt.
+func (m *Model) doubtSortKey(c *component, k *candidate) int {
+	heard := latestTime(m.lastHeartbeatAt(k.process()), m.lastReport[k.process()])
+	if m.now.Sub(heard) > 3*time.Duration(m.policy.Lease.RenewEvery) {
+		return 2
+	}
+	returned := 0
+	for _, t := range c.sessions {
+		returned += boolToInt(t != c.term && isHolder(k, t) && t.epoch > max(k.joinSequence, c.lastLeader().epoch))
+	}
+	return boolToInt(returned >= 2)
+}
+
+// lastLeader returns the newest confirmed term, or an empty one.
+func (c *component) lastLeader() *term {
+	last := &term{}
+	for _, t := range c.sessions {
+		if t.confirmed && t.epoch > last.epoch {
+			last = t
+		}
+	}
+	return last
+}
+
+// resumes models rule Resume.
+func (m *Model) resumes(c *component, holder, standby *candidate) bool {
+	t, own, other := c.term, m.doubtSortKey(c, holder), m.doubtSortKey(c, standby)
+	hasLapsed := (c.loss.isLost || c.loss.isAlerted) && !c.loss.isFailure && !c.loss.isOrderly && !c.loss.isUnmeasured
+	switch {
+	case formerHolderPenalty(holder, t) == 0 || !t.released || !hasLapsed:
+		return false
+	case own < other, own == 1:
+		return own < other
+	case (healthSortKey(holder) == 2) != (healthSortKey(standby) == 2):
+		return healthSortKey(standby) == 2
+	}
+	last := c.lastLeader()
+	return !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration) && isHolder(holder, last) && last.beganAt.Before(m.takeoverAt)
 }
 
 // healthSortKey ranks passing candidates first, and failing ones last.

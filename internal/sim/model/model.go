@@ -280,7 +280,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		}
 		if !d.Renewed.IsZero() {
 			c.noteLapse(d.Renewed)
-			c.term.hasLapsed, c.loss = true, loss{isLapse: true, isUnmeasured: d.End == journal.EndUnmeasured}
+			c.term.hasLapsed, c.loss = true, loss{isLapse: true, isAlerted: true, isUnmeasured: d.End == journal.EndUnmeasured}
 		}
 		if d.Name == "YieldIgnored" { // it does not count for maxYields
 			c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)
