@@ -181,6 +181,7 @@ func convertAcks(acks, stored []api.Ack) []Ack {
 			Duplicate: a.Duplicate,
 			Verdict:   a.Verdict,
 			Reason:    a.Reason,
+			Warning:   a.Warning,
 		}
 		if len(stored) == len(acks) && stored[i].Sequence == a.Sequence {
 			converted[i].Duplicate = stored[i].Duplicate

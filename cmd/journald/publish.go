@@ -286,6 +286,11 @@ func (p *publishCommand) report(acks []api.Ack) error {
 	if err != nil {
 		return err
 	}
+	for _, a := range acks {
+		if a.Warning != "" {
+			fmt.Fprintf(p.err, "warning: record %d: %s\n", a.Sequence, a.Warning)
+		}
+	}
 	l := newListing(acks, ackColumns(), func(a *api.Ack) string {
 		return strconv.FormatUint(a.Sequence, 10)
 	})

@@ -19,3 +19,12 @@ func TestInvalidFormatStoresNothing(t *testing.T) {
 		require.Empty(t, s.must("get", "events", "--kind", "pause", "-o", "name"), command)
 	}
 }
+
+func TestPublishWarnsOfAnotherKindOfLock(t *testing.T) {
+	t.Parallel()
+	s := serve(t)
+	s.must("publish", "grant", "demo/web", "candidate=a", "session=S1", "lock.kind=lease", "lock.revision=12")
+	r := call(t.Context(), "", s.environ, strings.Fields("publish grant demo/web candidate=b session=S2 lock.kind=Lease lock.revision=11")...)
+	require.Zero(t, r.code)
+	require.Contains(t, r.err, `lock.kind is "Lease", but the last term had "lease"`)
+}

@@ -38,6 +38,8 @@ type Ack struct {
 	// Published reports whether the targets show the event's leader. It is set
 	// only if the request waited for them.
 	Published bool `json:"published,omitzero"`
+	// Warning names evidence in a grant that can't order its term.
+	Warning string `json:"warning,omitzero"`
 }
 
 // Order is the response to an operator's order that was stored.

@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/rejoin"
+	"github.com/leadership-journal/journald/internal/service/evidence"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -49,7 +50,11 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	if err := s.checkOrdersHaveAnEffect(batch.Events); err != nil {
 		return nil, err
 	}
+	warnings := s.lockWarnings(batch.Events)
 	acks, err := s.appendEvents(ctx, batch)
+	for i := range acks {
+		acks[i].Warning = warnings[i]
+	}
 	if err == nil && wait.Until != WaitNone {
 		err = s.awaitEffect(ctx, wait.Until, wait.Timeout, batch.Events, acks)
 	}
@@ -57,6 +62,15 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 		err = notAppliedError(batch.Events, acks)
 	}
 	return acks, err
+}
+
+// lockWarnings names the unusable evidence in the grants among events, by their
+// index. A refusal would lose the term, since released clients drop such an event.
+func (s *Service) lockWarnings(events []journal.Event) (warnings map[int]string) {
+	if slices.ContainsFunc(events, func(e journal.Event) bool { return e.Data.Kind() == "grant" }) {
+		s.opts.Projector.Read(func(v *view.View) { warnings = evidence.Warnings(v, events) })
+	}
+	return warnings
 }
 
 // appendTimeout is the maximum time to wait while the journal is unreachable. A

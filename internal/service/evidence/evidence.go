@@ -1,0 +1,78 @@
+// Package evidence tells a sender when the lock in its grant can't order its
+// term. The view compares revisions only within one kind of lock, and otherwise
+// guesses by the time (rule TermOrder), which no verdict shows.
+package evidence
+
+import (
+	"fmt"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// NoRevision is the problem of a lock.revision that was decoded as 0.
+const NoRevision = "is missing, null or 0; send a number that rises with each holder, such as a Lease's resource version or a znode's czxid"
+
+// Kind returns the kind of lock in the grant of a component's newest term, or "".
+// Older kinds don't count, so a service that moves to another lock is warned once.
+func Kind(c *view.Component) string {
+	if c == nil || len(c.Locks) == 0 {
+		return ""
+	}
+	if c.Claim.HasLock {
+		return c.Locks[0].Kind
+	}
+	var newest string
+	if c.Term != nil {
+		newest = c.Term.Session
+	} else if last := c.LastEndedTerm(); last != nil {
+		newest = last.ID
+	}
+	if c.Evidence != nil {
+		for _, claim := range c.Evidence.Claims {
+			if claim.Session == newest {
+				return claim.Lock.Kind
+			}
+		}
+	}
+	return ""
+}
+
+// Warnings returns, by index, what is wrong with the locks of grants that the view is about to get.
+func Warnings(v *view.View, events []journal.Event) map[int]string {
+	warnings, kinds := map[int]string{}, map[[2]string]string{}
+	for i := range events {
+		e := &events[i]
+		grant, isGrant := e.Data.(*journal.Grant)
+		if !isGrant || e.Role() == journal.RoleObserver { // whose grants count in the order of arrival
+			continue
+		}
+		key := [2]string{e.Group, e.Component}
+		kind, isInBatch := kinds[key]
+		if !isInBatch {
+			kind = Kind(v.Component(e.Group, e.Component))
+		}
+		if text := warning(grant.Lock, kind); text != "" {
+			warnings[i] = text
+		}
+		if grant.Lock != nil {
+			kinds[key] = grant.Lock.Kind
+		}
+	}
+	return warnings
+}
+
+func warning(lock *journal.Lock, kind string) string {
+	switch {
+	case lock != nil && lock.Revision == 0:
+		return "lock.revision " + NoRevision
+	case kind == "":
+		return ""
+	case lock == nil:
+		return fmt.Sprintf("lock is missing, although the last term had one of the kind %q; without its revision a late grant can win", kind)
+	case lock.Kind != kind:
+		return fmt.Sprintf("lock.kind is %q, but the last term had %q; revisions of two kinds are not compared, "+
+			"so a late grant can win until all candidates send the same", lock.Kind, kind)
+	}
+	return ""
+}
