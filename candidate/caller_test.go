@@ -204,6 +204,11 @@ func (i *callerInstance) Reach(_ context.Context, sequence uint64) bool {
 	return true
 }
 
+func (i *callerInstance) CatchUp(context.Context) error {
+	i.lags = false
+	return nil
+}
+
 func (i *callerInstance) AwaitChange(ctx context.Context) bool {
 	select {
 	case <-i.seen:

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -16,26 +17,46 @@ func (s *Server) postCampaign(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	var refusal error
-	if request.WaitMs > 0 {
-		var release func()
-		if release, refusal = s.admitWait(r.Context()); refusal == nil {
-			defer release()
-			extendWriteDeadline(w, campaign.MaxWait+writeTimeout)
-		} else {
-			request.WaitMs = 0 // an error would cost a leader its lease
-		}
-	}
-
+	warning, release := s.limitWait(w, r, &request.WaitMs)
+	defer release()
 	answer, err := s.service.Campaign(r.Context(), key, request)
 	if err != nil {
 		return err
 	}
-	if refusal != nil {
-		answer.Warning = "the request has not waited, since this instance or identity has too many streams and waiting requests"
-	}
+	answer.Warning = cmp.Or(warning, answer.Warning)
 	writeJSON(w, http.StatusOK, answer)
 	return nil
+}
+
+// postLock serves POST …/components/{component}/lock.
+func (s *Server) postLock(w http.ResponseWriter, r *http.Request) error {
+	key, request, err := readCampaign[api.LockReport](w, r)
+	if err != nil {
+		return err
+	}
+	warning, release := s.limitWait(w, r, &request.WaitMs)
+	defer release()
+	answer, err := s.service.ReportLock(r.Context(), key, request)
+	if err != nil {
+		return err
+	}
+	answer.Warning = cmp.Or(answer.Warning, warning)
+	writeJSON(w, http.StatusOK, answer)
+	return nil
+}
+
+// limitWait sets waitMs to 0 if too many requests wait. An error would cost a leader its lease.
+func (s *Server) limitWait(w http.ResponseWriter, r *http.Request, waitMs *int64) (warning string, release func()) {
+	if *waitMs <= 0 {
+		return "", func() {}
+	}
+	release, err := s.admitWait(r.Context())
+	if err != nil {
+		*waitMs = 0
+		return "the request has not waited, since this instance or identity has too many streams and waiting requests", func() {}
+	}
+	extendWriteDeadline(w, campaign.MaxWait+writeTimeout)
+	return "", release
 }
 
 // admitWait counts a waiting request as a candidate's stream.

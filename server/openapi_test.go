@@ -134,6 +134,8 @@ func TestAnswersConformToOpenAPI(t *testing.T) {
 		{"POST", "/v1/groups/{group}/include", "/v1/groups/flink/include", `{"candidate":"jm-2","actor":"a","reason":"r"}`, 201},
 		{"POST", component + "/campaign", "/v1/groups/new/components/web/campaign", `{"candidate":"a","incarnation":"1"}`, 200},
 		{"POST", component + "/campaign", "/v1/groups/new/components/web/campaign", `{"candidate":"b","incarnation":"1"}`, 200},
+		{"POST", component + "/lock", "/v1/groups/own/components/web/lock", `{"candidate":"a","incarnation":"1","address":"a:80","session":"s","lock":{"kind":"zk","revision":1}}`, 200},
+		{"POST", component + "/lock", "/v1/groups/own/components/web/lock", `{"candidate":"b","incarnation":"1"}`, 200},
 		{"POST", component + "/resign", "/v1/groups/new/components/web/resign", `{"candidate":"a","incarnation":"1"}`, 200},
 		{"POST", "/-/reload", "/-/reload", "", 409},
 	} {

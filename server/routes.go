@@ -28,7 +28,7 @@ func (rt *route) isStream() bool {
 }
 
 func (rt *route) isHeartbeat() bool {
-	return strings.HasSuffix(rt.path, "/alive") || strings.HasSuffix(rt.path, "/campaign")
+	return strings.HasSuffix(rt.path, "/alive") || strings.HasSuffix(rt.path, "/campaign") || strings.HasSuffix(rt.path, "/lock")
 }
 
 // routes returns every route of the API. Tests check this table against
@@ -56,6 +56,7 @@ func (s *Server) routes() []route {
 		{"GET", component + "/history", s.getHistory, requiredRight{access.Read, namedGroup}},
 		{"GET", component + "/why", s.getWhy, requiredRight{access.Read, namedGroup}},
 		{"POST", component + "/campaign", s.postCampaign, requiredRight{access.Speak, eachEvent}},
+		{"POST", component + "/lock", s.postLock, requiredRight{access.Speak, eachEvent}},
 		{"POST", component + "/resign", s.postResign, requiredRight{access.Speak, eachEvent}},
 
 		// Orders of operators.

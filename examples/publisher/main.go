@@ -1,129 +1,114 @@
-// Publisher reports one term of leadership of shop/web, with nothing but nats.go.
-// Its flags stand for what your elector knows when it has won its lock, and Ctrl-C
-// for the loss of that lock:
+// Publisher reports the lock of shop/web, with nothing but the standard library.
+// Its flags stand for what your elector knows, and its exit for the release of
+// the lock:
 //
-//	journald serve --nats-listen 127.0.0.1:4222 &
-//	publisher -name web-1 -revision 13 -follows S2
+//	journald serve &
+//	publisher -name web-1 -revision 13
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"log"
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
-
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 )
 
-// term is one holding of the lock.
-type term struct {
-	candidate string
-	session   string // new for each term
-	revision  uint64 // of the lock when it was won, such as a Lease's resource version
-	follows   string // the previous leader's session, if it is known
+// process is one run of a replica.
+type process struct {
+	server, name string
+	incarnation  string // new at each start
+	unhealthy    string
+
+	session  string // new each time the lock is won
+	revision uint64 // of the lock when it was won, such as a Lease's resource version
+}
+
+// answer lacks standBack, with which a real elector stays out of the election.
+type answer struct {
+	StepDown                bool
+	AskAgainInMs            int64
+	Reason, Warning, Cursor string
 }
 
 func main() {
-	t := term{session: rand.Text()}
-	url := flag.String("nats", nats.DefaultURL, "URL of the journal's NATS server")
-	flag.StringVar(&t.candidate, "name", "web-1", "name of this process")
-	flag.Uint64Var(&t.revision, "revision", 0, "revision of the lock (required)")
-	flag.StringVar(&t.follows, "follows", "", "session of the previous leader")
+	p := process{incarnation: rand.Text()}
+	flag.StringVar(&p.server, "server", cmp.Or(os.Getenv("JOURNALD_SERVER"), "http://127.0.0.1:8086"), "URL of journald")
+	flag.StringVar(&p.name, "name", "web-1", "name of this replica")
+	flag.StringVar(&p.unhealthy, "unhealthy", "", "what is wrong with it")
+	flag.StringVar(&p.session, "session", rand.Text(), "id of its term")
+	flag.Uint64Var(&p.revision, "revision", 0, "revision at which it has won the lock; 0 for a standby")
 	flag.Parse()
-	if t.revision == 0 {
-		log.Fatal("-revision is missing: journald orders terms by the revision of their lock")
-	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, *url, t, 30*time.Second)
+	err := p.run(ctx)
 	stop()
 	if err != nil {
 		log.Fatal(err)
 	}
 }
 
-// run reports the term until ctx ends, and then its end. A service calls it on a
+// run reports until ctx ends or journald asks for the lock. A service calls it on a
 // goroutine of its own, so that its work never waits for the journal.
-func run(ctx context.Context, url string, t term, interval time.Duration) error {
-	conn, err := nats.Connect(url, nats.MaxReconnects(-1))
-	if err != nil {
-		return fmt.Errorf("connect to NATS: %w; check -nats, and journald's nats.listen", err)
-	}
-	defer conn.Close()
-	js, err := jetstream.New(conn)
-	if err != nil {
-		return err
-	}
-
-	// Reporting again corrects a journald that has taken another term for the newest.
-	for attempt := 1; ctx.Err() == nil; attempt++ {
-		if err := t.report(ctx, js, attempt); err != nil && ctx.Err() == nil {
-			return err
+func (p process) run(ctx context.Context) error {
+	for last := (answer{}); ctx.Err() == nil; {
+		request := map[string]any{"address": "http://" + p.name + ":8080", "unhealthy": p.unhealthy, "cursor": last.Cursor}
+		if p.revision != 0 { // it holds the lock
+			request["session"], request["lock"] = p.session, map[string]any{"kind": "lease", "revision": p.revision}
 		}
-		pause(ctx, interval)
-	}
-
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-	defer cancel()
-	return t.publish(ctx, js, "revoke", map[string]any{"session": t.session, "reason": "shutdown"})
-}
-
-func (t term) report(ctx context.Context, js jetstream.Publisher, attempt int) error {
-	err := t.publish(ctx, js, "grant", map[string]any{
-		"candidate": t.candidate, "session": t.session, "follows": t.follows,
-		"lock": map[string]any{"kind": "lease", "revision": t.revision},
-	})
-	if err != nil {
-		return err
-	}
-	return t.publish(ctx, js, "confirm", map[string]any{
-		"candidate": t.candidate, "session": t.session, "attempt": attempt,
-		"address": "http://" + t.candidate + ":8080",
-	})
-}
-
-// publish sends a CloudEvent until it is stored. A retry has the same id and
-// time, so it counts once, and does not look newer than it is.
-func (t term) publish(ctx context.Context, js jetstream.Publisher, kind string, data map[string]any) error {
-	source, id := "candidate/"+t.candidate, rand.Text()
-	event, err := json.Marshal(map[string]any{
-		"specversion": "1.0", "id": id, "source": source, "time": time.Now().UTC(),
-		"type": "leadership." + kind + ".v1", "subject": "shop/web", "data": data,
-	})
-	if err != nil {
-		return err
-	}
-	for {
-		_, err = js.Publish(ctx, "leadership.shop.web."+kind, event, jetstream.WithMsgID(source+"|"+id))
-		if err == nil {
-			return nil
+		request["waitMs"] = 5000
+		next, err := p.post(ctx, "lock", request)
+		if err != nil {
+			next = answer{Cursor: last.Cursor, AskAgainInMs: 1000, Warning: err.Error()}
 		}
-		if isRefusal(err) || ctx.Err() != nil {
-			return fmt.Errorf("publish the %s: %w", kind, err)
+		if note := next.note(); note != "" && note != last.note() && ctx.Err() == nil {
+			log.Print(note)
 		}
-		log.Printf("publish the %s: %v; trying again", kind, err)
-		pause(ctx, 500*time.Millisecond)
+		if last = next; last.StepDown {
+			break
+		}
+		select {
+		case <-time.After(time.Duration(last.AskAgainInMs) * time.Millisecond):
+		case <-ctx.Done():
+		}
 	}
+	_, err := p.post(context.WithoutCancel(ctx), "resign", map[string]any{})
+	return err
 }
 
-// isRefusal reports whether the same event would fail again.
-func isRefusal(err error) bool {
-	answer, ok := errors.AsType[*jetstream.APIError](err)
-	return ok && (answer.Code == http.StatusBadRequest || answer.Code == http.StatusForbidden)
-}
+func (a answer) note() string { return strings.Trim(a.Reason+"; "+a.Warning, "; \n") }
 
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+func (p process) post(ctx context.Context, route string, fields map[string]any) (a answer, err error) {
+	fields["candidate"], fields["incarnation"] = p.name, p.incarnation
+	body, err := json.Marshal(fields)
+	if err != nil {
+		return a, err
 	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, p.server+"/v1/groups/shop/components/web/"+route, bytes.NewReader(body))
+	if err != nil {
+		return a, err
+	}
+	response, err := (&http.Client{Timeout: 10 * time.Second}).Do(request)
+	if err != nil {
+		return a, err
+	}
+	defer response.Body.Close()
+	if body, err = io.ReadAll(response.Body); err != nil {
+		return a, fmt.Errorf("read the answer to %s: %w", route, err)
+	}
+	if response.StatusCode != http.StatusOK {
+		return a, fmt.Errorf("journald refuses %s: %s", route, body)
+	}
+	err = json.Unmarshal(body, &a)
+	return a, err
 }

@@ -2,87 +2,30 @@ package main
 
 import (
 	"context"
+	"net/http"
 	"testing"
 	"time"
 
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journaldtest"
-	"github.com/leadership-journal/journald/replay/source"
-	"github.com/leadership-journal/journald/view"
 )
 
-func TestLateTermLoses(t *testing.T) {
-	server := journaldtest.NewServer(t, "")
-	stopNewer := hold(t, server, term{candidate: "web-2", session: "S2", revision: 12, follows: "S0"}, 1)
-	hold(t, server, term{candidate: "web-1", session: "S1", revision: 11}, 1)()
-	web, _ := read(t, server)
-	require.Equal(t, "http://web-2:8080", web.Leader().Address)
+func TestUnhealthyLeaderStepsDown(t *testing.T) {
+	server := journaldtest.NewServer(t, "defaults: {policy: {health: {failureThreshold: 1}}}")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	standby := make(chan error, 1)
+	go func() { standby <- process{server: server.URL, name: "web-2", incarnation: "1"}.run(ctx) }()
 
-	stopNewer()
-	web, _ = read(t, server)
-	require.Nil(t, web.Term)
-}
-
-func TestLeaderReportsAgain(t *testing.T) {
-	server := journaldtest.NewServer(t, "")
-	hold(t, server, term{candidate: "web-1", session: "S1", revision: 11}, 3)()
-}
-
-func TestRetryIsTheSameEvent(t *testing.T) {
-	js := &failing{errs: []error{nats.ErrTimeout, &jetstream.APIError{Code: 403, Description: "no role"}}}
-	require.ErrorContains(t, term{}.report(t.Context(), js, 1), "no role")
-	require.Len(t, js.sent, 2)
-	require.Equal(t, js.sent[0], js.sent[1])
-}
-
-type failing struct {
-	jetstream.Publisher
-	errs []error
-	sent []string
-}
-
-func (f *failing) Publish(_ context.Context, _ string, event []byte, _ ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
-	f.sent = append(f.sent, string(event))
-	return nil, f.errs[len(f.sent)-1]
-}
-
-// hold runs a publisher, and returns when the journal has so many of its reports.
-func hold(t *testing.T, server *journaldtest.Server, held term, reports uint64) (stop func()) {
-	interval := time.Hour
-	if reports > 1 {
-		interval = 10 * time.Millisecond
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, server.NATSURL, held, interval) }()
-	require.Eventually(t, func() bool {
-		_, attempts := read(t, server)
-		return attempts[held.session] >= reports
-	}, time.Minute, 10*time.Millisecond)
-	return func() {
-		cancel()
-		require.NoError(t, <-ended)
-	}
-}
-
-// read returns the state of shop/web, and the last attempt of each session.
-func read(t *testing.T, server *journaldtest.Server) (*view.Component, map[string]uint64) {
-	records, err := source.Open(server.URL, source.Options{})
+	leader := process{server: server.URL, name: "web-1", incarnation: "1", session: "S1", revision: 11, unhealthy: "disk full"}
+	require.NoError(t, leader.run(ctx))
+	require.NoError(t, ctx.Err(), "it was not told to step down")
+	response, err := http.Get(server.URL + "/v1/groups/shop/components/web/leader")
 	require.NoError(t, err)
-	v, attempts := view.New(), map[string]uint64{}
-	require.NoError(t, records.Each(t.Context(), 1, func(batch []journal.Record) error {
-		for _, r := range batch {
-			require.NoError(t, r.Err)
-			v.Apply(&r)
-			if confirm, ok := r.Event.Data.(*journal.Confirm); ok {
-				attempts[confirm.Session] = confirm.Attempt
-			}
-		}
-		return nil
-	}))
-	return v.Component("shop", "web"), attempts
+	defer response.Body.Close()
+	require.Equal(t, http.StatusServiceUnavailable, response.StatusCode, "its term has not ended")
+
+	cancel()
+	require.NoError(t, <-standby)
 }

@@ -1,5 +1,7 @@
 package api
 
+import "github.com/leadership-journal/journald/journal"
+
 // Campaign is the request of a candidate for which journald follows the protocol of leases.
 type Campaign struct {
 	Candidate   string `json:"candidate"`
@@ -23,6 +25,40 @@ type CampaignResult struct {
 	Leader       *CampaignLeader `json:"leader,omitzero"`
 	Reason       string          `json:"reason,omitzero"`  // why the caller does not lead
 	Warning      string          `json:"warning,omitzero"` // a failure that must not cost the lease
+	Cursor       string          `json:"cursor"`
+}
+
+// LockReport is the request of a candidate that contends for a lock of its own.
+type LockReport struct {
+	Candidate   string `json:"candidate"`
+	Incarnation string `json:"incarnation"`
+	Address     string `json:"address,omitzero"`
+	Host        string `json:"host,omitzero"`
+
+	Cursor    string        `json:"cursor,omitzero"`  // of the last answer
+	Session   string        `json:"session,omitzero"` // empty says that it does not hold the lock
+	Lock      *journal.Lock `json:"lock,omitzero"`
+	Unhealthy string        `json:"unhealthy,omitzero"`
+	WaitMs    int64         `json:"waitMs,omitzero"`
+}
+
+// Campaign returns the fields that both requests have.
+func (r *LockReport) Campaign() *Campaign {
+	return &Campaign{
+		Candidate: r.Candidate, Incarnation: r.Incarnation, Address: r.Address, Host: r.Host,
+		Cursor: r.Cursor, Unhealthy: r.Unhealthy, WaitMs: r.WaitMs,
+	}
+}
+
+// LockResult is the answer to a [LockReport].
+type LockResult struct {
+	Epoch        uint64          `json:"epoch"` // 0 unless the journal has the caller's session as the leader
+	StepDown     bool            `json:"stepDown"`
+	StandBack    bool            `json:"standBack"`
+	AskAgainInMs int64           `json:"askAgainInMs"`
+	Leader       *CampaignLeader `json:"leader,omitzero"`
+	Reason       string          `json:"reason,omitzero"` // for an order, or why the request has not counted
+	Warning      string          `json:"warning,omitzero"`
 	Cursor       string          `json:"cursor"`
 }
 

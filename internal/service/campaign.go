@@ -33,7 +33,23 @@ func (s *Service) Campaign(ctx context.Context, key Key, request *api.Campaign) 
 	return answer, err
 }
 
-// Resign ends a campaign.
+// ReportLock records what the sender says of its own lock, and returns its orders.
+func (s *Service) ReportLock(ctx context.Context, key Key, request *api.LockReport) (*api.LockResult, error) {
+	instance := &campaignInstance{service: s}
+	election := campaign.Election{Instance: instance, Group: key.Group, Component: key.Component}
+	if err := s.admitCampaign(ctx, election, request.Campaign()); err != nil {
+		return nil, err
+	}
+	if err := s.StaleViewError(); err != nil {
+		return nil, err
+	}
+	if request.WaitMs > 0 {
+		defer instance.watch(key, request.Candidate)()
+	}
+	return election.ReportLock(ctx, request)
+}
+
+// Resign ends a campaign, or the reports of a lock.
 func (s *Service) Resign(ctx context.Context, key Key, r *api.Resignation) error {
 	election := campaign.Election{Instance: &campaignInstance{service: s}, Group: key.Group, Component: key.Component}
 	if err := s.admitCampaign(ctx, election, &api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}); err != nil {
@@ -100,6 +116,8 @@ func (i *campaignInstance) Reach(ctx context.Context, sequence uint64) bool {
 	return i.service.opts.Projector.Wait(ctx, sequence) == nil
 }
 
+func (i *campaignInstance) CatchUp(ctx context.Context) error { return i.service.AwaitJournalEnd(ctx) }
+
 func (i *campaignInstance) AwaitChange(ctx context.Context) bool {
 	select {
 	case <-i.subscriber.changed:
@@ -124,7 +142,7 @@ func (i *campaignInstance) Renew(ctx context.Context, key alive.Key, beat alive.
 	if _, isConflict := errors.AsType[*alive.Conflict](err); err == nil || isConflict {
 		return revision, err
 	}
-	problem := api.NewError(http.StatusServiceUnavailable, "unavailable", "the lease can't be renewed now; try again, or ask another instance")
+	problem := api.NewError(http.StatusServiceUnavailable, "unavailable", "no heartbeat can be stored now; try again, or ask another instance")
 	problem.Cause = err
 	return 0, problem
 }

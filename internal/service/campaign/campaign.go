@@ -1,6 +1,7 @@
-// Package campaign follows the protocol of managed elections on behalf of a
-// client that only repeats one request. It turns that request into the events
-// and heartbeats that a Go candidate would send.
+// Package campaign takes part in an election on behalf of a client that only
+// repeats one request: a campaign if journald elects, and otherwise the report of
+// its own lock. It turns that request into the events and heartbeats that a Go
+// candidate would send.
 //
 // Nothing is kept between two requests. What a candidate must remember travels
 // in a cursor, which the client returns with its next request. ADR 37 has the
@@ -26,6 +27,8 @@ type Instance interface {
 	Read(read func(*view.View, view.Liveness))
 	// Reach reports whether the view has got a record before ctx has ended.
 	Reach(ctx context.Context, sequence uint64) bool
+	// CatchUp returns when the view has all records from before the call.
+	CatchUp(ctx context.Context) error
 	// AwaitChange reports whether the candidate or its component may have
 	// changed since the last Read, before ctx has ended.
 	AwaitChange(ctx context.Context) bool
@@ -49,26 +52,21 @@ const (
 	decisionWait = time.Second
 )
 
-// call is one request in progress.
+// call is one campaign request in progress.
 type call struct {
-	Election
-	api.Campaign
-	last, next cursor
-	state
+	caller
 
 	joinedAt     time.Time // zero unless this call has joined
-	isNewest     bool      // no other request has used its cursor
 	hasGivenUp   bool      // it has released a term without need
 	isChallenged bool      // it may be an old one, so the client must ask again
 	endedUpTo    uint64    // the lease does not cover terms up to this epoch
 	deferredTo   [3]uint64 // see namesakeMark
 	ended        error     // what the next request will be refused with
-	warning      string
 }
 
 // Campaign answers a request that has passed [Election.Check].
 func (e Election) Campaign(ctx context.Context, request *api.Campaign) (*api.CampaignResult, error) {
-	c := &call{Election: e, Campaign: *request}
+	c := &call{caller: caller{Election: e, Campaign: *request}}
 	c.Address = cmp.Or(c.Address, c.Candidate)
 	if err := c.begin(ctx); err != nil {
 		return nil, err
@@ -79,7 +77,9 @@ func (e Election) Campaign(ctx context.Context, request *api.Campaign) (*api.Cam
 	if err := c.renew(ctx); err != nil {
 		return nil, err
 	}
-	c.reportHealth(ctx)
+	if c.isNewest && c.Cursor != "" { // a late or repeated request is no run
+		c.reportHealth(ctx, c.interval())
+	}
 	if c.hasGivenUp { // a client that forgets its epoch would otherwise fill the journal with terms
 		sleep.For(ctx, time.Until(c.next.at.Add(min(decisionWait, c.interval()))))
 		c.ended = c.look()
@@ -118,12 +118,6 @@ func (c *call) begin(ctx context.Context) (err error) {
 	return err
 }
 
-func (c *call) awaitChange(ctx context.Context, until time.Time) bool {
-	ctx, cancel := context.WithDeadline(ctx, until)
-	defer cancel()
-	return ctx.Err() == nil && c.AwaitChange(ctx)
-}
-
 // obstacle returns why the caller must not work for the open term, or "".
 func (c *call) obstacle() string {
 	switch t := c.term; {
@@ -132,7 +126,7 @@ func (c *call) obstacle() string {
 	case c.isChallenged:
 		return "its last answer is old; ask again"
 	case !c.isMember || (t == nil && c.namesakeEpoch != 0):
-		return "another process has the name " + c.Candidate + "; this one waits until that has ended"
+		return c.nameIsTaken()
 	case c.Epoch != 0 && (t == nil || t.Epoch != c.Epoch):
 		return "its term has ended"
 	case t == nil && c.leader != nil:
@@ -171,7 +165,7 @@ func (c *call) hasNews() bool {
 
 // interval returns the time from one request to the next.
 func (c *call) interval() time.Duration {
-	every := min(time.Duration(c.policy.Lease.RenewEvery), time.Duration(c.policy.Health.StaleAfter)/3, c.lease()/3)
+	every := c.heartbeatInterval()
 	switch {
 	case c.leads():
 		return policy.HolderInterval(every)
@@ -195,16 +189,13 @@ func (c *call) waitsUntil() time.Time {
 	return c.next.at.Add(wait)
 }
 
-// cursorAge compares the clocks of two instances, so safety must not depend on it.
-func (c *call) cursorAge() time.Duration { return c.next.at.Sub(c.last.at).Abs() }
-
 func (c *call) answer() *api.CampaignResult {
 	a := &api.CampaignResult{Leads: c.leads(), Leader: c.leader, Reason: c.obstacle(), Warning: c.warning}
 	if a.Leads {
 		a.Epoch, a.ValidForMs = c.term.Epoch, validity(c.next.lease).Milliseconds()
 	}
 	if a.Leads && c.term.Held != 0 {
-		a.Warning = "it leads although it is unhealthy: no standby is known to be healthy, or the limit of yields is reached"
+		a.Warning = yieldIsBlocked
 	}
 	if isUrgent := !a.Leads && c.hasNews(); c.WaitMs == 0 && !isUrgent {
 		a.AskAgainInMs = max(c.interval()-time.Since(c.next.at), 0).Milliseconds()

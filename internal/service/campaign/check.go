@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service/evidence"
 	"github.com/leadership-journal/journald/journal"
 )
 
 const (
 	// MaxWait is the longest wait that a request may ask for.
 	MaxWait = time.Minute
-	// maxIncarnation leaves room for returnMark and a sequence.
-	maxIncarnation = 100
+	// maxID leaves room for returnMark and a sequence after an incarnation or a session.
+	maxID = 100
 )
 
 // Invalid returns the answer that lists the problems of a request.
@@ -30,12 +31,8 @@ func (e Election) Check(r *api.Campaign) error {
 		return Invalid(err)
 	}
 
-	c := &call{Election: e, Campaign: *r}
-	err = new(c.event(c.joinData())).Validate()
-	if len(r.Incarnation) > maxIncarnation || strings.Contains(r.Incarnation, returnMark) {
-		problem := fmt.Sprintf("must have at most %d characters, and no %s", maxIncarnation, returnMark)
-		err = errors.Join(err, &journal.FieldError{Field: "incarnation", Problem: problem})
-	}
+	c := &caller{Election: e, Campaign: *r}
+	err = errors.Join(new(c.event(c.introduction())).Validate(), checkID("incarnation", r.Incarnation))
 	if r.WaitMs < 0 || r.WaitMs > MaxWait.Milliseconds() {
 		err = errors.Join(err, &journal.FieldError{Field: "waitMs", Problem: fmt.Sprintf("is not between 0 and %d", MaxWait.Milliseconds())})
 	}
@@ -43,4 +40,30 @@ func (e Election) Check(r *api.Campaign) error {
 		return Invalid(err)
 	}
 	return nil
+}
+
+func checkID(field, id string) error {
+	if len(id) > maxID || strings.Contains(id, returnMark) {
+		return &journal.FieldError{Field: field, Problem: fmt.Sprintf("must have at most %d characters, and no %s", maxID, returnMark)}
+	}
+	return nil
+}
+
+// checkHolding refuses a report that has only a part of what a holder must send.
+func (r *report) checkHolding() error {
+	const rule = "; send session, lock and address while you hold the lock, and otherwise neither session nor lock"
+	missing := func(field string) error { return &journal.FieldError{Field: field, Problem: "is missing" + rule} }
+	switch {
+	case r.session == "" && r.lock == nil:
+		return nil
+	case r.session == "":
+		return missing("session")
+	case r.lock == nil:
+		return missing("lock")
+	case r.Address == "":
+		return missing("address")
+	case r.lock.Revision == 0:
+		return &journal.FieldError{Field: "lock.revision", Problem: evidence.NoRevision}
+	}
+	return errors.Join(new(r.event(r.grantOf(r.session))).Validate(), checkID("session", r.session))
 }

@@ -22,13 +22,17 @@ type cursor struct {
 	joined   uint64        // the membership to which that belongs
 	lease    time.Duration // behind the answer's validity
 
-	peeked  uint64        // without a heartbeat: the key's revision plus 1
+	peeked  uint64        // without a heartbeat, and in each report: the key's revision plus 1
 	silence time.Duration // for which a namesake has left it at that
+
+	orders    uint64 // in the answer to a report, see report.orders
+	heldAt    int64  // the last report of a session, in Unix milliseconds
+	repeatsAt int64  // the earliest time for another grant of that session, likewise
 }
 
 // formatCursor encodes a checksum, which ties the cursor to its caller, and the
 // fields as varints. Other versions of journald read it, so only append fields.
-func (c *call) formatCursor(k cursor) string {
+func (c *caller) formatCursor(k cursor) string {
 	var leads uint64
 	if k.leads {
 		leads = 1
@@ -36,18 +40,19 @@ func (c *call) formatCursor(k cursor) string {
 	var data []byte
 	for _, n := range []uint64{
 		k.sequence, uint64(k.at.UnixMilli()), k.told, leads, k.revision, k.joined, uint64(k.lease), k.peeked, uint64(k.silence),
+		k.orders, uint64(k.heldAt), uint64(k.repeatsAt),
 	} {
 		data = binary.AppendUvarint(data, n)
 	}
 	return base64.RawURLEncoding.EncodeToString(append(binary.BigEndian.AppendUint32(nil, c.checksum(data)), data...))
 }
 
-func (c *call) checksum(data []byte) uint32 {
+func (c *caller) checksum(data []byte) uint32 {
 	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s", c.Group, c.Component, c.Candidate, c.Incarnation, data))
 }
 
 // parseCursor returns the request's cursor, which is zero for a first request.
-func (c *call) parseCursor() (cursor, error) {
+func (c *caller) parseCursor() (cursor, error) {
 	if c.Cursor == "" && c.Epoch != 0 {
 		return cursor{}, &journal.FieldError{Field: "cursor", Problem: "is missing; send that of the last answer with each request"}
 	}
@@ -68,6 +73,7 @@ func (c *call) parseCursor() (cursor, error) {
 	k := cursor{
 		sequence: next(), at: time.UnixMilli(int64(next())), told: next(), leads: next() != 0,
 		revision: next(), joined: next(), lease: time.Duration(next()), peeked: next(), silence: time.Duration(next()),
+		orders: next(), heldAt: int64(next()), repeatsAt: int64(next()),
 	}
 	if c.Epoch != 0 && c.Epoch != k.told {
 		return cursor{}, &journal.FieldError{Field: "epoch", Problem: "is not the last one that was given; leave it out if no work runs"}

@@ -14,7 +14,7 @@ func FuzzCursor(f *testing.F) {
 	f.Add([]byte("TAviGQqfhKnfqzQAAMzKttjg9ZgDCYCsx_A3AAA"))
 	f.Add([]byte("\x07\x80\x01\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		c := &call{}
+		c := &caller{}
 		c.Cursor = string(data)
 		if _, err := c.parseCursor(); err != nil {
 			require.ErrorContains(t, err, "cursor")

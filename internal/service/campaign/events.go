@@ -18,7 +18,7 @@ import (
 // checkName is the health check of which each request is a run.
 const checkName = "self"
 
-func (c *call) event(data journal.Data) journal.Event {
+func (c *caller) event(data journal.Data) journal.Event {
 	e := journal.Event{
 		ID: uuid.NewString(), Source: journal.SourceOf(&journal.Leave{Candidate: c.Candidate}),
 		Group: c.Group, Time: time.Now().UTC(), Data: data,
@@ -37,10 +37,11 @@ func (c *call) submit(ctx context.Context, events ...journal.Event) error {
 	return c.look()
 }
 
-func (c *call) joinData() *journal.Join {
+// introduction returns what a join says in either kind of election.
+func (c *caller) introduction() *journal.Join {
 	join := &journal.Join{
 		Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Components: []string{c.Component},
-		Address: c.Address, Priority: c.Priority, Managed: true, Renews: true, Defers: true, Lapsed: max(c.lapsedEpoch, c.endedUpTo),
+		Address: c.Address, Priority: c.Priority,
 	}
 	if c.Host != "" {
 		join.Labels = map[string]string{journal.HostLabel: c.Host}
@@ -50,7 +51,8 @@ func (c *call) joinData() *journal.Join {
 
 // join makes the caller a candidate with a full lease, unless a namesake has been elected meanwhile.
 func (c *call) join(ctx context.Context) error {
-	before, join := c.state, c.joinData()
+	before, join := c.state, c.introduction()
+	join.Managed, join.Renews, join.Defers, join.Lapsed = true, true, true, max(c.lapsedEpoch, c.endedUpTo)
 	events := []journal.Event{c.event(join)}
 	if !c.isMember {
 		events = append(events, c.event(c.healthRun()))
@@ -69,7 +71,7 @@ func (c *call) join(ctx context.Context) error {
 
 	for c.policy.Election != policy.Managed { // a new group gets its policy after its first join
 		if !c.awaitChange(ctx, c.joinedAt.Add(decisionWait)) {
-			return unavailable("no instance of journald has set up the group yet; try again")
+			return unavailable(noPolicy)
 		}
 		if err := c.look(); err != nil {
 			return err
@@ -112,14 +114,18 @@ func (c *call) confirm(ctx context.Context) error {
 		return nil
 	}
 	c.isNewest = false // a later request may have another address
+	return c.submit(ctx, c.event(c.confirmation()))
+}
+
+func (c *caller) confirmation() *journal.Confirm {
 	confirm := &journal.Confirm{Session: c.term.Session, Candidate: c.Candidate, Address: c.Address, Attempt: 1}
 	for _, a := range c.term.Attempts {
 		confirm.Attempt = max(confirm.Attempt, a.Attempt+1)
 	}
-	return c.submit(ctx, c.event(confirm))
+	return confirm
 }
 
-func (c *call) healthRun() *journal.Health {
+func (c *caller) healthRun() *journal.Health {
 	run := &journal.Health{Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Check: checkName, Status: "pass", Run: c.check.Run + 1}
 	if c.Unhealthy != "" {
 		run.Status, run.Reason = "fail", asReason(c.Unhealthy)
@@ -130,38 +136,41 @@ func (c *call) healthRun() *journal.Health {
 // asReason makes any text fit into an event, so that a stack trace does not get a renewal refused.
 func asReason(text string) string { return errtext.Reason(errors.New(text)) }
 
-// reportHealth stores a run until the candidate's rank agrees with it. A late or
-// repeated request is no run. A leader keeps its lease if the journal is
-// unavailable, and its next request reports again.
-func (c *call) reportHealth(ctx context.Context) {
+// reportHealth stores a run until the candidate's rank agrees with it. A leader
+// keeps its lease if the journal is unavailable, and its next request reports again.
+func (c *caller) reportHealth(ctx context.Context, interval time.Duration) {
 	run := c.healthRun()
-	if !c.isNewest || c.Cursor == "" || (c.rank == run.Status && c.check.Status == run.Status) {
+	if c.rank == run.Status && c.check.Status == run.Status {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, c.interval()))
+	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, interval))
 	defer cancel()
 	if _, err := c.Submit(ctx, c.event(run)); err != nil {
-		c.warning = "the journal has not acknowledged the health report"
+		c.warn("the journal has not acknowledged the health report")
 	}
 }
 
 // Resign releases the term of an incarnation, and ends its campaign for good.
 // So a late copy can end no later term. The view must have the caller's join.
 func (e Election) Resign(ctx context.Context, r *api.Resignation) (err error) {
-	c := &call{Election: e, Campaign: api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}}
+	c := &caller{Election: e, Campaign: api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}}
 	leave := &journal.Leave{Candidate: r.Candidate, Incarnation: r.Incarnation, Reason: asReason(cmp.Or(r.Reason, "shutdown"))}
 	e.Read(func(v *view.View, _ view.Liveness) {
 		if g := v.Group(e.Group); g != nil && g.Candidates[r.Candidate] != nil {
-			c.readCandidate(g.Candidates[r.Candidate])
+			c.readGroup(g)
 			err = c.checkComponent(g.Candidates[r.Candidate])
 		}
 	})
-	if !c.isMember {
+	switch {
+	case !c.isMember:
 		return nil
+	case err != nil:
+		return err
 	}
-	if err == nil {
-		leave.Incarnation = c.holder
-		_, err = e.Submit(ctx, c.event(leave))
+	leave.Incarnation = c.holder
+	if c.hasPolicy && c.policy.Election != policy.Managed {
+		return (&report{caller: *c}).resign(ctx, leave)
 	}
+	_, err = e.Submit(ctx, c.event(leave))
 	return err
 }

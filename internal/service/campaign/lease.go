@@ -13,6 +13,9 @@ import (
 // maxLostAnswers is the number of the caller's own heartbeats that one renewal follows.
 const maxLostAnswers = 8
 
+// noRevision is that of no key, so the conflict of a write only tells what is there.
+const noRevision = math.MaxInt64
+
 // renew renews the caller's lease, and sets next.revision if it has.
 //
 // An unbroken chain of heartbeats from the cursor's revision proves that
@@ -21,7 +24,7 @@ const maxLostAnswers = 8
 func (c *call) renew(ctx context.Context) error {
 	revision := c.last.revision
 	if revision == 0 || !c.isMember || c.last.joined != c.joined {
-		revision = math.MaxInt64 // no key has it, so the conflict only tells what is there
+		revision = noRevision
 	}
 	// If this answer is lost, the client goes on under the lease of the last one.
 	key, err := c.write(ctx, revision, min(c.last.lease, c.longestLease))

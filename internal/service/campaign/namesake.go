@@ -3,6 +3,7 @@ package campaign
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/view"
@@ -15,13 +16,13 @@ import (
 
 const returnMark = "~"
 
-func (c *call) isOwn(incarnation string) bool {
+func (c *caller) isOwn(incarnation string) bool {
 	id, _, _ := strings.Cut(incarnation, returnMark)
 	return id == c.Incarnation
 }
 
 // joiningIncarnation is the same for all copies of a request.
-func (c *call) joiningIncarnation() string {
+func (c *caller) joiningIncarnation() string {
 	switch {
 	case c.isMember:
 		return c.holder
@@ -50,17 +51,23 @@ func (c *call) yieldsName(key alive.Entry) bool {
 		return false
 	}
 	c.deferredTo = c.namesakeMark()
-	if c.namesakeEpoch > max(c.lapsedEpoch, key.Until) {
-		return true
-	}
+	return c.namesakeEpoch > max(c.lapsedEpoch, key.Until) || c.awaitsReturn(key, c.interval())
+}
+
+// awaitsReturn reports whether the caller was replaced by a process that may still run.
+func (c *caller) awaitsReturn(key alive.Entry, interval time.Duration) bool {
 	if !c.wasReplaced {
 		return false
 	}
 	if c.last.peeked != c.next.peeked {
 		return true
 	}
-	c.next.silence = c.last.silence + min(c.cursorAge(), c.interval())
+	c.next.silence = c.last.silence + min(c.cursorAge(), interval)
 	return c.joined != 0 && key.Until == 0 && c.next.silence < validity(c.lease())
+}
+
+func (c *caller) nameIsTaken() string {
+	return "another process has the name " + c.Candidate + "; this one waits until that has ended"
 }
 
 // namesakeMark changes when the name may have become free.

@@ -17,6 +17,7 @@ import (
 type state struct {
 	sequence     uint64
 	policy       policy.Policy
+	hasPolicy    bool // that is the group's own
 	longestLease time.Duration
 
 	holder      string // the incarnation that has the caller's name
@@ -42,21 +43,18 @@ type state struct {
 
 func (s *state) lease() time.Duration { return time.Duration(s.policy.Lease.Duration) }
 
+func (s *state) heartbeatInterval() time.Duration {
+	return min(time.Duration(s.policy.Lease.RenewEvery), time.Duration(s.policy.Health.StaleAfter)/3, s.lease()/3)
+}
+
 // look reads the state, and returns an error if the caller can't be a candidate.
 func (c *call) look() (err error) {
 	c.Read(func(v *view.View, live view.Liveness) {
-		c.state = state{sequence: v.Sequence(), policy: policy.Default(), isVacant: true}
-		if epoch, _ := v.Projector(); epoch != 0 && !feature.RenewingJoins.In(v.Rules()) {
-			err = unavailable("an instance of journald is too old for campaigns; finish the upgrade")
+		var g *view.Group
+		if g, err = c.readView(v); g == nil {
 			return
 		}
-		g := v.Group(c.Group)
-		if g == nil {
-			return
-		}
-		c.policy, c.longestLease = g.Policy, time.Duration(max(g.LongestLease, g.Policy.Lease.Duration))
-		if k := g.Candidates[c.Candidate]; k != nil {
-			c.readCandidate(k)
+		if g.Candidates[c.Candidate] != nil {
 			c.readNamesakes(g)
 		}
 		if component := g.Components[c.Component]; component != nil && component.Term != nil {
@@ -67,7 +65,28 @@ func (c *call) look() (err error) {
 	return err
 }
 
-func (c *call) readCandidate(k *view.Candidate) {
+// readView begins a new state, and returns the group if that exists and can be served.
+func (c *caller) readView(v *view.View) (*view.Group, error) {
+	c.state = state{sequence: v.Sequence(), policy: policy.Default(), isVacant: true}
+	if epoch, _ := v.Projector(); epoch != 0 && !feature.RenewingJoins.In(v.Rules()) {
+		return nil, unavailable("an instance of journald is too old for this request; finish the upgrade")
+	}
+	g := v.Group(c.Group)
+	if g != nil {
+		c.readGroup(g)
+	}
+	return g, nil
+}
+
+func (c *caller) readGroup(g *view.Group) {
+	c.policy, c.hasPolicy = g.Policy, g.Configured != 0
+	c.longestLease = time.Duration(max(g.LongestLease, g.Policy.Lease.Duration))
+	if k := g.Candidates[c.Candidate]; k != nil {
+		c.readCandidate(k)
+	}
+}
+
+func (c *caller) readCandidate(k *view.Candidate) {
 	c.holder, c.joined, c.heard = k.Incarnation, k.Joined, max(k.JoinedAnew, k.Left)
 	for _, old := range k.Replaced {
 		c.wasReplaced = c.wasReplaced || c.isOwn(old.Incarnation)
@@ -90,31 +109,40 @@ func (c *call) readTerm(g *view.Group, component *view.Component, live view.Live
 	switch {
 	case t.Released:
 	case t.Candidate == c.Candidate && c.isOwn(t.Incarnation):
-		c.term = new(*t)
-		c.term.Attempts = slices.Clone(t.Attempts)
-		if info != nil {
-			c.published = info.Address
-		}
+		c.readOwnTerm(component)
 	case t.Confirmed && t.Stopped == 0 && info != nil && !live.HasLapsed(g, t):
 		c.leader, c.leaderSince = &api.CampaignLeader{Candidate: t.Candidate, Address: info.Address, Epoch: t.Epoch}, t.ConfirmedBy
 	}
 }
 
+func (c *caller) readOwnTerm(component *view.Component) {
+	c.term = new(*component.Term)
+	c.term.Attempts = slices.Clone(c.term.Attempts)
+	if info := component.Leader(); info != nil {
+		c.published = info.Address
+	}
+}
+
 func (c *call) refusal(g *view.Group) error {
-	switch k := g.Candidates[c.Candidate]; {
-	case g.Configured != 0 && g.Policy.Election != policy.Managed:
+	if c.hasPolicy && g.Policy.Election != policy.Managed {
 		return api.NewError(http.StatusConflict, "not-managed",
 			"journald does not elect in the group "+g.Name+"; choose a new group, or set election: managed in its policy")
+	}
+	return c.checkMembership(g)
+}
+
+func (c *caller) checkMembership(g *view.Group) error {
+	switch k := g.Candidates[c.Candidate]; {
 	case k == nil || !c.isOwn(k.Incarnation):
 		return nil
 	case k.Joined == 0:
-		return api.NewError(http.StatusConflict, "resigned", "this incarnation has resigned; campaign with a new one, and without a cursor")
+		return api.NewError(http.StatusConflict, "resigned", "this incarnation has resigned; go on with a new one, and without a cursor")
 	}
 	return c.checkComponent(g.Candidates[c.Candidate])
 }
 
 // checkComponent keeps a name to one election. With a shared lease, one loop would keep the term of another that has died.
-func (c *call) checkComponent(k *view.Candidate) error {
+func (c *caller) checkComponent(k *view.Candidate) error {
 	if slices.Equal(k.Components, []string{c.Component}) {
 		return nil
 	}

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,7 +16,9 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // BenchmarkCampaignHandOver measures the time from a leader's resignation, or from an operator's transfer, until
@@ -87,4 +91,68 @@ func (c *candidates) post(ctx context.Context, path string, request any) (answer
 		c.b.Error(err)
 	}
 	return answer
+}
+
+// BenchmarkSteadyReports measures the processor time of a journald with 1,000 clients of the route lock, half of
+// them leaders. The baseline is a second journald with as many clients of campaign, during the same 30 s.
+func BenchmarkSteadyReports(b *testing.B) {
+	const clients, measured = 1000, 30 * time.Second
+	ctx, cancel := context.WithCancel(b.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+
+	servers := []*journald.Process{bin.Start(b, serveArgs(b, "{}")...), bin.Start(b, serveArgs(b, "{}")...)}
+	var leaders atomic.Int64
+	for i := range clients {
+		for kind, route := range []string{"lock", "campaign"} {
+			request := map[string]any{"candidate": fmt.Sprint("k", i), "incarnation": "1", "address": "k:80"}
+			if route == "lock" && i%2 == 0 {
+				request["session"], request["lock"] = "s", journal.Lock{Kind: "zk", Revision: 1}
+			}
+			url := fmt.Sprint(servers[kind].URL(), "/v1/groups/g/components/c", i/2, "/", route)
+			running.Go(func() {
+				if err := keepAsking(ctx, url, request, sync.OnceFunc(func() { leaders.Add(1) })); ctx.Err() == nil {
+					b.Error(err)
+					cancel()
+				}
+			})
+		}
+		sleep.For(ctx, 15*time.Second/clients) // spreads the requests over the intervals of 3 s and 5 s
+	}
+	patiently.Until(b, "all components have a leader", func() bool { return leaders.Load() == clients || b.Failed() })
+	sleep.For(ctx, 10*time.Second)
+
+	records := func() float64 { return verdicts(b, servers[0], "") - verdicts(b, servers[0], "checkpoint") }
+	before, ours, baseline := records(), servers[0].CPU(), servers[1].CPU()
+	sleep.For(ctx, measured)
+	ours, baseline = servers[0].CPU()-ours, servers[1].CPU()-baseline
+	compare(b, "cpu", ours, baseline)
+	require.Zero(b, records()-before, "steady reports must add no records")
+	require.LessOrEqual(b, ours, baseline)
+}
+
+// keepAsking repeats a campaign or a lock report, until one is refused or ctx ends.
+func keepAsking(ctx context.Context, url string, request map[string]any, leads func()) error {
+	for ctx.Err() == nil {
+		answer := api.CampaignResult{AskAgainInMs: 200}
+		body, err := json.Marshal(request)
+		if err == nil {
+			body, err = web.Do(ctx, http.MethodPost, url, body)
+		}
+		if journald.Final(err) {
+			return err
+		}
+		if err == nil && json.Unmarshal(body, &answer) == nil {
+			request["cursor"] = answer.Cursor
+		}
+		if answer.Leads {
+			request["epoch"] = answer.Epoch
+		}
+		if answer.Epoch != 0 {
+			leads()
+		}
+		sleep.For(ctx, time.Duration(answer.AskAgainInMs)*time.Millisecond)
+	}
+	return ctx.Err()
 }

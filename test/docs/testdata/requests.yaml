@@ -28,6 +28,9 @@ GET /v1/groups/{group}/candidates/{candidate}/watch: {options: -N}
 POST /v1/groups/{group}/components/{component}/campaign:
   path: /v1/groups/jobs/components/mailer/campaign
   body: '{"candidate": "mailer-1", "incarnation": "7f3a", "address": "http://mailer-1:8080"}'
+POST /v1/groups/{group}/components/{component}/lock:
+  path: /v1/groups/shop/components/web/lock
+  body: '{"candidate": "web-1", "incarnation": "7f3a", "address": "http://web-1:8080", "session": "s1", "lock": {"kind": "zk", "revision": 41}}'
 POST /v1/groups/{group}/components/{component}/resign:
   path: /v1/groups/jobs/components/mailer/resign
   body: '{"candidate": "mailer-1", "incarnation": "7f3a"}'

@@ -45,6 +45,8 @@ guides/patroni.md:
   Earlier failovers: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
 guides/publish-to-zookeeper.md:
   Configure the target: [test/docs.TestZooKeeper]
+guides/report-a-lock.md:
+  Try it: [test/docs.TestReportALock]
 guides/route-to-the-leader.md:
   Turn it on: [test/release/cluster.TestCluster]
   Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
@@ -59,8 +61,8 @@ guides/walkthrough.md:
   Publish a leader: [test/docs.TestWalkthrough]
   Send a stale event: [test/docs.TestWalkthrough]
   Erase the entry: [test/docs.TestWalkthrough]
+  Report from a service: [test/docs.TestWalkthrough]
   Fail a health check: [test/docs.TestWalkthrough]
-  Publish with nats.go: [test/docs.TestWalkthrough]
   Replay and verify: [test/docs.TestWalkthrough]
   Clean up: [test/docs.TestWalkthrough]
 internals/releasing.md:

@@ -3,6 +3,7 @@
 package crash_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,14 +13,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
 )
 
-// TestThreeStartTogether starts three journalds without a journal. Their
-// embedded servers must form one cluster.
-func TestThreeStartTogether(t *testing.T) {
+// startThree starts three journalds without a journal. Their embedded servers
+// must form one cluster.
+func startThree(t *testing.T) []*journald.Process {
 	servers := testenv.FreeAddresses(t, 3)
 	var started []*journald.Process
 	for i, server := range servers {
@@ -37,6 +40,48 @@ nats:
 	}
 	for _, p := range started {
 		p.AwaitListening()
+	}
+	return started
+}
+
+// The three share the reports of a lock. Each request goes to the next, and one of them is killed on the way.
+func TestThreeStartTogether(t *testing.T) {
+	members, client, turn := startThree(t), journald.NewClient(), 0
+	send := func(r *api.LockReport) (result api.LockResult) {
+		body, err := json.Marshal(r)
+		require.NoError(t, err)
+		wait.For{Every: 50 * time.Millisecond}.Until(t, "an instance answers", func() bool {
+			turn++
+			text, err := client.Do(t.Context(), "POST", members[turn%3].URL()+"/v1/groups/g/components/c/lock", body)
+			require.False(t, journald.Final(err), "%v", err)
+			return err == nil && json.Unmarshal(text, &result) == nil
+		})
+		r.Cursor = result.Cursor
+		return result
+	}
+	settle := func(r *api.LockReport) (result api.LockResult) {
+		wait.Until(t, "the report counts", func() bool { result = send(r); return result.Reason == "" && result.AskAgainInMs > 0 })
+		return result
+	}
+
+	var late []api.LockReport
+	reporters := []*api.LockReport{{Candidate: "a", Incarnation: "1", Address: "a:80"}, {Candidate: "b", Incarnation: "1", Address: "b:80"}}
+	for i := range uint64(6) {
+		r := reporters[i%2]
+		late = append(late, *r)
+		r.Session, r.Lock = fmt.Sprint("s", i), &journal.Lock{Kind: "zk", Revision: i + 1}
+		late = append(late, *r)
+		epoch := settle(r).Epoch
+		require.NotZero(t, epoch)
+		if i == 3 {
+			members[0].Kill()
+		}
+		for _, old := range late {
+			require.Contains(t, send(&old).Reason, "has not counted")
+		}
+		require.Equal(t, epoch, settle(r).Epoch)
+		r.Session, r.Lock = "", nil
+		settle(r)
 	}
 }
 

@@ -1,0 +1,40 @@
+package campaign
+
+import (
+	"context"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+// caller is the sender of a request in progress, in either kind of election.
+type caller struct {
+	Election
+	api.Campaign
+	last, next cursor
+	state
+
+	isNewest bool // no other request has used its cursor
+	warning  string
+}
+
+const (
+	noPolicy       = "no instance of journald has set up the group yet; try again"
+	yieldIsBlocked = "it leads although it is unhealthy: no standby is known to be healthy, or the limit of yields is reached"
+)
+
+func (c *caller) warn(text string) {
+	if c.warning != "" && text != "" {
+		c.warning += "; "
+	}
+	c.warning += text
+}
+
+func (c *caller) awaitChange(ctx context.Context, until time.Time) bool {
+	ctx, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+	return ctx.Err() == nil && c.AwaitChange(ctx)
+}
+
+// cursorAge compares the clocks of two instances, so safety must not depend on it.
+func (c *caller) cursorAge() time.Duration { return c.next.at.Sub(c.last.at).Abs() }

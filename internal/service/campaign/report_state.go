@@ -1,0 +1,158 @@
+package campaign
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service/evidence"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// lockState is a copy of what the view says about the caller's lock.
+type lockState struct {
+	hasGroup     bool
+	isFromBackup bool
+	standBack    string // the reason, if the caller must
+
+	isComparable bool   // the caller's revision can be compared with that of the newest term, if there is one
+	highest      uint64 // of all revisions with the caller's kind
+
+	isKnown bool   // the journal has had the reported session
+	isOpen  bool   // it is that of the open term
+	inDoubt string // its name in the journal, if it has lost a comparison, but is not over
+
+	rivalLives    bool // the open term is that of another process, of which journald has signs of life
+	namesakeLeads bool // it is that of another process with the caller's name
+}
+
+// holds reports whether the caller's term is that of the reported session.
+func (r *report) holds() bool { return r.term != nil && r.isOpen }
+
+// hasLetGo reports whether the caller has a term that it does not report.
+func (r *report) hasLetGo() bool { return r.term != nil && !r.isOpen }
+
+func (r *report) isReported(session string) bool {
+	id, _, _ := strings.Cut(session, returnMark)
+	return r.session != "" && id == r.session
+}
+
+// look reads the state, and returns an error if the caller can't be a candidate.
+func (r *report) look() (err error) {
+	r.Read(func(v *view.View, _ view.Liveness) {
+		var g *view.Group
+		g, err = r.readView(v)
+		if r.lockState = (lockState{hasGroup: g != nil, isComparable: true}); g == nil {
+			return
+		}
+		if c := g.Components[r.Component]; c != nil {
+			r.readComponent(g, c)
+		}
+		err = r.refusal(g)
+	})
+	return err
+}
+
+func (r *report) readComponent(g *view.Group, c *view.Component) {
+	r.isFromBackup = c.IsFromBackup()
+	if c.Term != nil {
+		r.readTerm(g, c)
+	}
+	if r.session != "" {
+		r.readRevisions(c)
+	}
+	if r.session != "" && !r.holds() {
+		r.readSessions(c)
+	}
+	if r.isMember {
+		r.standBack = r.standBackReason(g, c)
+	}
+}
+
+func (r *report) readTerm(g *view.Group, c *view.Component) {
+	t, info := c.Term, c.Leader()
+	r.isOpen = r.isReported(t.Session)
+	r.isKnown = r.isOpen && !c.FromObserver()
+	// An observer may see the caller win before the caller knows of it.
+	hasName := t.Candidate == r.Candidate && (r.isOpen || !c.FromObserver())
+	if hasName && r.isMember && !t.Released {
+		r.readOwnTerm(c)
+		return
+	}
+	if t.Released || t.Stopped != 0 || r.isFromBackup {
+		return
+	}
+
+	k := g.Candidates[t.Candidate]
+	isHeard := (k == nil || k.Silent == nil) && g.UnobservedSince(c).IsZero()
+	isWatched := k != nil && k.Joined != 0
+	if c.FromObserver() {
+		isWatched = info == nil || !view.HoldsLock(r.Candidate, info)
+	}
+	r.rivalLives, r.namesakeLeads = isHeard && isWatched, hasName
+	if isHeard && t.Confirmed && info != nil {
+		r.leader = &api.CampaignLeader{Candidate: t.Candidate, Address: info.Address, Epoch: t.Epoch}
+	}
+}
+
+// readRevisions also gives the caller's lock the spelling that the journal has.
+func (r *report) readRevisions(c *view.Component) {
+	kind := evidence.Kind(c)
+	if kind != r.lock.Kind && strings.EqualFold(kind, r.lock.Kind) {
+		r.warn(fmt.Sprintf("lock.kind %q is taken for %q; send the same from all candidates", r.lock.Kind, kind))
+		r.lock = &journal.Lock{Kind: kind, Revision: r.lock.Revision}
+	}
+	r.isComparable = c.Epoch == 0 || (kind == r.lock.Kind && !r.isFromBackup)
+	for _, known := range c.Locks {
+		if known.Kind == r.lock.Kind {
+			r.highest = known.Revision
+		}
+	}
+}
+
+func (r *report) readSessions(c *view.Component) {
+	for i := range c.Sessions {
+		r.isKnown = r.isKnown || r.isReported(c.Sessions[i].ID)
+	}
+	if c.Evidence == nil {
+		return
+	}
+	for _, claim := range c.Evidence.Claims {
+		if r.isReported(claim.Session) && claim.Candidate == r.Candidate && !claim.IsOver {
+			r.inDoubt = claim.Session
+		}
+	}
+}
+
+// standBackReason combines the covered and standBack of a standing, as the Go package does.
+func (r *report) standBackReason(g *view.Group, c *view.Component) string {
+	k := g.Candidates[r.Candidate]
+	if g.IsChosen(k) || (r.holds() && !r.mustStepDown()) {
+		return ""
+	}
+	if reason := g.StandBackReason(c, k); reason != "" {
+		return reason
+	}
+	_, isHeldDown := g.HeldDownAt(k, time.Now())
+	hasYielded := (isHeldDown && k.HeldDown != nil) || (r.term != nil && r.term.Yield != nil)
+	if hasYielded && g.CanSkipElection(c, k) {
+		return "it has stepped down, and another candidate can take over"
+	}
+	return ""
+}
+
+func (r *report) refusal(g *view.Group) error {
+	if g.Policy.Election == policy.Managed {
+		return api.NewError(http.StatusConflict, "not-external",
+			"journald itself elects in the group "+g.Name+"; use the route campaign, or a group with election: external")
+	}
+	// Two holders of different locks would take the name from each other.
+	if k := g.Candidates[r.Candidate]; r.joined != 0 && k.Silent == nil && !r.namesakeLeads && len(g.LedBy(k.Name)) > 0 {
+		return r.checkComponent(k)
+	}
+	return r.checkMembership(g)
+}
