@@ -64,10 +64,10 @@ def contend() -> None:
             held = {"session": session, "lock": {"kind": "zk", "revision": znode.czxid}}
             while not lost.wait(0.1) and step_down != session:  # one short step of your work
                 print(f"{time.time():.3f} {name} works at revision {znode.czxid}", flush=True)
+            held = {}
     except KazooException as error:
         print("ZooKeeper:", repr(error), file=sys.stderr)
     finally:
-        held = {}
         zk.stop()  # releases the lock
         zk.close()
 
