@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -212,6 +213,47 @@ func TestAReportedLeaderIsNotKnownAfterARestore(t *testing.T) {
 	require.Greater(t, leader.Leader.Sequence, uint64(journal.MinRestored), "its fence is above those of the lost time")
 	require.Contains(t, s.run("replay", "h/confirms"), "the leader was not known")
 	s.audit()
+}
+
+func TestOnlyTheHolderOfALockEndsTheLostTime(t *testing.T) {
+	s := newSite(t, 1)
+	s.start()
+	send := func(component string, r *api.LockReport) (result api.LockResult) {
+		body, err := json.Marshal(r)
+		require.NoError(t, err)
+		body, err = s.client.Do(t.Context(), http.MethodPost, s.url()+"/v1/groups/e/components/"+component+"/lock", body)
+		require.NoError(t, err)
+		require.NoError(t, json.Unmarshal(body, &result))
+		r.Cursor = result.Cursor
+		return result
+	}
+	win := func(component, name string, revision uint64) *api.LockReport {
+		r := &api.LockReport{Candidate: name, Incarnation: "1", Address: name + ":1", Session: name, Lock: &journal.Lock{Kind: "zk", Revision: revision}}
+		require.NotZero(t, send(component, r).Epoch)
+		return r
+	}
+	former, steady := win("moved", "a", 1), win("stayed", "c", 1)
+	s.run("export", "-f", s.path("backup.jsonl"))
+	late := *former
+	former.Session, former.Lock = "", nil
+	send("moved", former)
+	successor := win("moved", "b", 2)
+
+	s.lose()
+	s.more += withRetention
+	s.useDirectory("second")
+	s.run("restore", s.path("backup.jsonl"), "--config", s.config(s.members[0]))
+	s.start()
+	require.Zero(t, send("moved", &late).Epoch)
+	send("moved", former)
+	require.Empty(t, send("moved", former).Reason)
+	require.Regexp(t, "e/moved +unknown", s.run("get", "leaders"))
+
+	for component, holder := range map[string]*api.LockReport{"moved": successor, "stayed": steady} {
+		send(component, holder)
+		require.NotZero(t, send(component, holder).Epoch)
+		require.Regexp(t, component+" +confirmed.*"+holder.Address, s.run("get", "leaders"))
+	}
 }
 
 // The library runs through a restore, and has lost one of its two elections in the lost time.
