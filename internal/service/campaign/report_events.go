@@ -33,7 +33,9 @@ func (r *report) join(ctx context.Context) error {
 	if err := r.awaitPolicy(ctx); err != nil {
 		return err
 	}
-	return r.submit(ctx, r.introduction())
+	join := r.introduction()
+	join.Heartbeats = true
+	return r.submit(ctx, join)
 }
 
 // awaitPolicy waits for the policy that a new group gets after its first event.
