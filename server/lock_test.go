@@ -220,6 +220,15 @@ func TestLockStories(t *testing.T) {
 			s.b.resign()
 			require.False(t, s.a.ask().StandBack)
 		},
+		"after a shared outage only a leader that fails again steps down": func(t *testing.T, s *lockStory) {
+			for _, fault := range []string{"", "disk full"} {
+				s.a.Unhealthy, s.b.Unhealthy = "no database", "no database"
+				reportFor(20*time.Second, s.a, s.b)
+				s.a.Unhealthy, s.b.Unhealthy = fault, ""
+				reportFor(5*time.Second, s.b, s.a)
+				require.Equal(t, fault != "", s.a.ask().StepDown)
+			}
+		},
 		"a transfer reaches waiting requests at once": func(t *testing.T, s *lockStory) {
 			c := s.process("c", "1")
 			c.ask()

@@ -44,8 +44,9 @@ func (k *Candidate) lastFailure() (sequence uint64) {
 }
 
 // AwaitsHealthRun reports whether another failed run of a leader would be news, because a standby has recovered since the last.
-func (g *Group) AwaitsHealthRun(c *Component, leader *Candidate) bool {
-	return slices.ContainsFunc(g.candidatesFor(c), func(k *Candidate) bool { return k != leader && k.hasRecoveredAfter(leader) })
+func (g *Group) AwaitsHealthRun(leader *Candidate) bool {
+	hasRecovered := func(k *Candidate) bool { return k != leader && k.hasRecoveredAfter(leader) }
+	return slices.ContainsFunc(g.LedBy(leader.Name), func(c *Component) bool { return slices.ContainsFunc(g.candidatesFor(c), hasRecovered) })
 }
 
 func (k *Candidate) hasRecoveredAfter(leader *Candidate) bool {

@@ -136,11 +136,11 @@ func (c *caller) healthRun() *journal.Health {
 // asReason makes any text fit into an event, so that a stack trace does not get a renewal refused.
 func asReason(text string) string { return errtext.Reason(errors.New(text)) }
 
-// reportHealth stores a run until the candidate's rank agrees with it. A leader
+// reportHealth stores a run until the candidate's rank agrees with it, or if a yield waits for one. A leader
 // keeps its lease if the journal is unavailable, and its next request reports again.
 func (c *caller) reportHealth(ctx context.Context, interval time.Duration) {
 	run := c.healthRun()
-	if c.rank == run.Status && c.check.Status == run.Status {
+	if c.rank == run.Status && c.check.Status == run.Status && (c.Unhealthy == "" || !c.awaitsRun) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, interval))

@@ -36,6 +36,7 @@ type state struct {
 	isVacant    bool
 
 	rank      string
+	awaitsRun bool // see [view.Group.AwaitsHealthRun]
 	check     view.Check
 	called    uint64
 	isAwaited bool // by a transfer
@@ -83,6 +84,7 @@ func (c *caller) readGroup(g *view.Group) {
 	c.longestLease = time.Duration(max(g.LongestLease, g.Policy.Lease.Duration))
 	if k := g.Candidates[c.Candidate]; k != nil {
 		c.readCandidate(k)
+		c.awaitsRun = k.Rank == "fail" && g.AwaitsHealthRun(k)
 	}
 }
 
