@@ -275,7 +275,7 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// must not prolong the lease of a holder that has crashed.
 		lease := l.holderLease(g, result.Component.Term)
 		lease.refreshRenewedAt = lease.refreshRenewedAt || len(g.LedBy(lease.holder.Candidate)) == 1
-	case *journal.Yield:
+	case *journal.Yield, *journal.Release:
 		l.holderLease(g, result.Component.Term)
 	case *journal.Stale:
 		// A silent holder that has ignored a transfer may lose its
