@@ -106,7 +106,7 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.NoError(t, yaml.UnmarshalStrict(text, &file))
 	known, own := knownMetrics(t), alertNames(t)
-	require.Len(t, own, 17)
+	require.Len(t, own, 18)
 	var rules []string
 	for _, r := range file.Groups[0].Rules {
 		rules = append(rules, r.Alert)

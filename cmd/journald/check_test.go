@@ -120,7 +120,7 @@ func TestAlertSeverity(t *testing.T) {
 			compared++
 		}
 	}
-	require.Equal(t, 17, compared)
+	require.Equal(t, 18, compared)
 }
 
 func TestCheckOfAStartingServer(t *testing.T) {

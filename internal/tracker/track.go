@@ -233,13 +233,17 @@ func (t *Track) addLateTerm(s *Step, late *view.LateTerm, change *Change) {
 
 // Prepend adds the track of the records before those of t. older must not be used afterwards.
 func (t *Track) Prepend(older *Track) {
-	// Work that went on at the boundary may have begun with an earlier term.
-	if older.ledSince != 0 {
-		if i := slices.IndexFunc(t.Periods, func(p Period) bool { return !p.isCorrection }); i >= 0 {
-			t.Periods[i].Since = older.ledSince
-		} else if t.ledSince != 0 {
-			t.ledSince = older.ledSince
-		}
+	// Work that went on at the boundary may have begun with an earlier term, and so may a gap that an alert has shown.
+	switch first := slices.IndexFunc(t.Periods, func(p Period) bool { return !p.isCorrection }); {
+	case older.ledSince != 0 && first >= 0:
+		t.Periods[first].Since = older.ledSince
+	case older.ledSince != 0 && t.ledSince != 0:
+		t.ledSince = older.ledSince
+	case older.gap == nil || !older.gap.isByAlert:
+	case first >= 0:
+		t.Periods[first].Since = Nanos(older.gap.since)
+	case t.gap != nil:
+		t.gap.since, t.gap.isByAlert = older.gap.since, true
 	}
 	t.Periods, t.Unknown = append(older.Periods, t.Periods...), append(older.Unknown, t.Unknown...)
 
