@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/wire/cloudevent"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -62,10 +63,10 @@ func readEvents(r *http.Request, now time.Time) (*eventBatch, error) {
 		return nil, err
 	}
 
-	if isBinaryMode(r.Header) {
-		text, err := binaryToStructuredEvent(r.Header, body)
+	if cloudevent.IsBinary(r.Header) {
+		text, err := cloudevent.FromBinary(r.Header, body)
 		if err != nil {
-			return nil, err
+			return nil, api.InvalidEvents(api.At(api.NoIndex, err))
 		}
 		const isList = false // binary mode carries exactly one event
 		return decodeEvents([][]byte{text}, isList, formatCloudEvent, now)
@@ -225,11 +226,9 @@ func decodeEvent(text []byte, mustBeCloudEvent bool, now time.Time) (journal.Eve
 	if !mustBeCloudEvent && !bytes.Contains(text, []byte(`"specversion"`)) {
 		return shortform.Decode(text, now)
 	}
-	if bytes.Contains(text, []byte(`"data_base64"`)) {
-		var err error
-		if text, err = decodeBase64Data(text); err != nil {
-			return journal.Event{}, err
-		}
+	text, err := cloudevent.DecodeBase64(text)
+	if err != nil {
+		return journal.Event{}, err
 	}
 
 	event, err := journal.Decode(text)

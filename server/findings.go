@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"time"
@@ -30,7 +31,7 @@ func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := s.findings(reader, scope)
+	list, err := s.findings(r.Context(), reader, scope)
 	if err != nil {
 		return err
 	}
@@ -39,10 +40,10 @@ func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
 }
 
 // findings returns the first scope.limit findings. The past and a single component have none about journald itself.
-func (s *Server) findings(reader *history.Moment, scope groupsScope) (*findings.List, error) {
+func (s *Server) findings(ctx context.Context, reader *history.Moment, scope groupsScope) (*findings.List, error) {
 	list := &findings.List{}
 	if reader.AsOf.IsZero() && scope.component == "" {
-		for _, c := range append(s.readinessChecks(new(s.opts.Status.Report())), s.checkRecords()) {
+		for _, c := range append(s.readinessChecks(new(s.opts.Status.Report())), s.checkRecords(ctx)) {
 			list.AddOwn(api.Concern{Name: c.name, Severity: c.severity(), Detail: c.detail})
 		}
 	}

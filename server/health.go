@@ -82,7 +82,7 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	var b strings.Builder
-	for _, c := range append(checks, s.checkRecords(), s.reportViewHash()) {
+	for _, c := range append(checks, s.checkRecords(r.Context()), s.reportViewHash()) {
 		fmt.Fprintf(&b, "%s %s: %s\n", c.statusSymbol(), c.name, c.detail)
 	}
 	b.WriteString(summary + "\n")
@@ -180,7 +180,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 
 	since := s.service.AppendsFailSince()
 	if since.IsZero() {
-		return readinessCheck{name: "appends", ok: true, detail: "none has timed out"}
+		return readinessCheck{name: "appends", ok: true, detail: "none has timed out lately"}
 	}
 	cause := "is a disk full, or has the cluster no majority? See journald's log. " +
 		"Once there is space on the disk, journald exits and has to be restarted"
@@ -241,26 +241,6 @@ func (s *Server) reportViewHash() readinessCheck {
 		ok:     true,
 		detail: fmt.Sprintf("sequence %d, viewHash %s", sequence, hash),
 	}
-}
-
-// checkRecords reports the newest record that this version can't decode. Such
-// records stay in the journal forever, so they are not a failure. The metric
-// parked_records shows new ones.
-func (s *Server) checkRecords() readinessCheck {
-	var total uint64
-	var newest uint64
-	s.opts.Projector.Read(func(v *view.View) {
-		var parked []view.Parked
-		if total, parked = v.Parked(); total > 0 {
-			newest = parked[len(parked)-1].Sequence
-		}
-	})
-	if total == 0 {
-		return readinessCheck{name: "records", ok: true, detail: "all can be read"}
-	}
-	// The route is public, so it names neither the subject nor the reason.
-	detail := fmt.Sprintf("%d can't be read and are parked, the newest is %d; /v1/events/%[2]d has the reason", total, newest)
-	return readinessCheck{name: "records", isOptional: true, detail: detail}
 }
 
 // checkProjectorRole reports whether this instance is the active one or a

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -155,6 +156,7 @@ type Server struct {
 
 	targetTallies  *metrics.Tallies
 	componentNames *componentNameCache
+	newestParked   atomic.Pointer[parkedRecord]
 
 	// The timeouts and intervals are fields so that tests can shorten them.
 	writeTimeout          time.Duration

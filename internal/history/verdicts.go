@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/lib/jsonscan"
+	"github.com/leadership-journal/journald/internal/wire/cloudevent"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/projector"
@@ -213,6 +214,9 @@ func APIRecord(r *journal.Record, verdict view.Verdict, reason string) api.Recor
 	}
 	if r.Err != nil && out.Reason == "" {
 		out.Reason = strings.ToValidUTF8(r.Err.Error(), "\uFFFD")
+	}
+	if advice := cloudevent.Advice(r); advice != "" {
+		out.Reason += "; " + advice
 	}
 
 	if value := jsontext.Value(r.Raw); !jsonscan.TooDeep(r.Raw) && value.IsValid() {

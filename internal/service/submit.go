@@ -132,16 +132,19 @@ func (s *Service) appendEvents(ctx context.Context, batch *Batch) ([]api.Ack, er
 // appendOutage is a period in which the journal can't store events. It begins
 // when an append times out. It ends when an append succeeds. It also ends when
 // the view has a new record, because this shows that another instance can store
-// events.
+// events. In an idle journal neither happens, so it also ends after outageShownFor.
 type appendOutage struct {
-	since               time.Time
+	since, lastFailure  time.Time
 	viewSequenceAtStart uint64 // newest record in the view when the outage began
 }
+
+// outageShownFor is the time for which a failed append counts as a present fault.
+const outageShownFor = 5 * time.Minute
 
 // currentAppendOutage returns the current outage, or nil.
 func (s *Service) currentAppendOutage() *appendOutage {
 	outage := s.appendOutage.Load()
-	if outage != nil && s.opts.Projector.Status().Applied <= outage.viewSequenceAtStart {
+	if outage != nil && time.Since(outage.lastFailure) < outageShownFor && s.opts.Projector.Status().Applied <= outage.viewSequenceAtStart {
 		return outage
 	}
 	return nil
@@ -174,8 +177,11 @@ func (s *Service) storeEvents(ctx context.Context, events []journal.Event) ([]jo
 	case err == nil:
 		s.appendOutage.Store(nil)
 		s.opts.Meter.Appended(time.Since(start))
-	case errors.Is(ctx.Err(), context.DeadlineExceeded) && s.currentAppendOutage() == nil:
-		s.appendOutage.Store(&appendOutage{since: start, viewSequenceAtStart: s.opts.Projector.Status().Applied})
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		if outage := s.currentAppendOutage(); outage != nil {
+			start = outage.since
+		}
+		s.appendOutage.Store(&appendOutage{since: start, lastFailure: time.Now(), viewSequenceAtStart: s.opts.Projector.Status().Applied})
 	}
 	return stored, err
 }

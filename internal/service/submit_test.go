@@ -58,6 +58,12 @@ func TestAppendOutage(t *testing.T) {
 			require.ErrorIs(t, err, context.DeadlineExceeded)
 			require.Equal(t, began, s.AppendsFailSince())
 		}
+		<-time.After(outageShownFor)
+		require.Zero(t, s.AppendsFailSince(), "nothing has failed lately")
+
+		_, err = s.storeEvents(t.Context(), nil)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.NotZero(t, s.AppendsFailSince())
 		log.full = false
 		_, err = s.storeEvents(t.Context(), nil)
 		require.NoError(t, err)

@@ -1,34 +1,38 @@
-package server
+// Package cloudevent converts the forms in which the SDKs of CloudEvents send an
+// event, over HTTP or NATS, to the one form that the journal stores: structured
+// mode, with the data as JSON.
+package cloudevent
 
 import (
+	"bytes"
 	"encoding/base64"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/journal"
 )
 
-// isBinaryMode reports whether a request has a CloudEvent in binary mode: the
+// IsBinary reports whether a request has a CloudEvent in binary mode: the
 // attributes in headers, and the data as the body. SDKs send it by default.
-func isBinaryMode(h http.Header) bool {
+func IsBinary(h http.Header) bool {
 	if strings.HasPrefix(strings.ToLower(h.Get("Content-Type")), "application/cloudevents") {
 		return false
 	}
 	return h.Get("Ce-Specversion") != "" || h.Get("Ce-Type") != "" || h.Get("Ce-Id") != ""
 }
 
-// binaryToStructuredEvent converts a CloudEvent from binary mode to structured
+// FromBinary converts a CloudEvent from binary mode to structured
 // mode, which is one JSON object, so that a single decoder serves both. For
 // example, the header "Ce-Id: 7" and the body {"a":1} become
 //
 //	{"data":{"a":1},"id":"7"}
-func binaryToStructuredEvent(h http.Header, data []byte) ([]byte, error) {
+func FromBinary(h http.Header, data []byte) ([]byte, error) {
 	data, err := utf8text.Clean(data)
 	if err != nil {
 		return nil, invalidData(err.Error())
@@ -54,7 +58,7 @@ func binaryToStructuredEvent(h http.Header, data []byte) ([]byte, error) {
 }
 
 func invalidData(problem string) error {
-	return api.InvalidEvents(api.At(api.NoIndex, &journal.FieldError{Field: "data", Problem: problem}))
+	return &journal.FieldError{Field: "data", Problem: problem}
 }
 
 // decodeHeaderValue decodes the value of an attribute: it may be quoted, and is
@@ -81,10 +85,13 @@ func decodeHeaderValue(value string) string {
 	return value
 }
 
-// decodeBase64Data replaces the member data_base64 of a CloudEvent with the
+// DecodeBase64 replaces the member data_base64 of a CloudEvent with the
 // decoded JSON in data. SDKs use data_base64 if they were given the payload as
 // bytes. An event without that member is returned unchanged.
-func decodeBase64Data(text []byte) ([]byte, error) {
+func DecodeBase64(text []byte) ([]byte, error) {
+	if !bytes.Contains(text, []byte(`"data_base64"`)) {
+		return text, nil
+	}
 	var members map[string]jsontext.Value
 	if err := json.Unmarshal(text, &members); err != nil || members["data_base64"] == nil {
 		return text, nil //nolint:nilerr // decoding the event reports the error
@@ -110,4 +117,26 @@ func decodeBase64Data(text []byte) ([]byte, error) {
 	delete(members, "data_base64")
 	members["data"] = data
 	return json.Marshal(members, json.Deterministic(true))
+}
+
+// Advice names the form of an unreadable record and the remedy, if it has reached
+// the stream without a conversion. Otherwise it returns "". The text has nothing
+// of the record's content.
+//
+// Such a record can't take effect later, since exports and hashes lack its
+// headers, and released versions have parked it.
+func Advice(r *journal.Record) string {
+	var members map[string]jsontext.Value
+	kind := r.Subject[strings.LastIndexByte(r.Subject, '.')+1:]
+	switch {
+	case r.Err == nil || !slices.Contains(journal.PublicKinds(), kind) || json.Unmarshal(r.Raw, &members) != nil:
+		return ""
+	case members["data_base64"] != nil && members["data"] == nil:
+		return "it has data_base64: give the SDK the data as an object and not as bytes, or send it over HTTP"
+	case members["specversion"] != nil || members["data"] != nil:
+		return ""
+	case members["kind"] != nil:
+		return "it has the short form: send it over HTTP, or as a CloudEvent in structured mode"
+	}
+	return "it has only data, as in binary mode: send it in structured mode (in Go, binding.WithForceStructured), or over HTTP"
 }
