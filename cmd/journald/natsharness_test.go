@@ -91,6 +91,7 @@ func newEmbeddedNATSTest(t *testing.T) *natsTest {
 func newExternalNATSTest(t *testing.T) *natsTest {
 	n := prepareNATSTest(t)
 	n.replace(t, "journald.yaml", `, "certificate:a"`, "")
+	n.replace(t, "journald.yaml", "tls:", "# tls:") // so that it also runs in virtual time
 	printed := call(t.Context(), "", nil, "nats", "permissions", "--entries", "--config", n.config)
 	require.Zero(t, printed.code, printed.err)
 	passwords := map[string]string{"$NATS_PASSWORD_JOURNALD": "123456"}
@@ -128,7 +129,7 @@ func (n *natsTest) dial(options ...nats.Option) (*nats.Conn, error) {
 	if n.hasTLS() {
 		options = append(options, nats.RootCAs(n.ca.File))
 	}
-	conn, err := nats.Connect(n.nats, options...)
+	conn, err := natsenv.Connect(n.nats, options...)
 	n.t.Cleanup(conn.Close)
 	return conn, err
 }

@@ -94,11 +94,11 @@ func (n *Node) expelPeers(ctx context.Context) error {
 // ones. Without authentication only released clients of the embedded server need it.
 func (n *Node) startGateway(ctx context.Context, registry *prometheus.Registry) (err error) {
 	options := natsgateway.Options{
-		Conn:    n.Log.JetStream().Conn(),
-		Service: n.Server.Service(),
-		API:     n.Server.Handler(),
-		Access:  n.access.Load,
-		Logger:  n.logger,
+		JetStream: n.Log.JetStream(),
+		Service:   n.Server.Service(),
+		API:       n.Server.Handler(),
+		Access:    n.access.Load,
+		Logger:    n.logger,
 	}
 	switch {
 	case n.natsClients != nil:

@@ -1,7 +1,6 @@
 package natsgateway
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -12,12 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
-	"github.com/leadership-journal/journald/journal"
 )
 
 const (
@@ -49,51 +48,6 @@ func consumerName(owner *access.Identity, name string) string {
 	return prefix + strings.TrimPrefix(name, prefix)
 }
 
-// consumerConfig builds the configuration of a consumer from a client's
-// request. It copies only the fields that a client may choose. The consumer
-// must deliver to the sender's own inbox, because it publishes inside the
-// journal's account, where any other subject is off limits to the client.
-func consumerConfig(r *request, name string) (*jetstream.ConsumerConfig, *api.Problem) {
-	var body struct {
-		Config jetstream.ConsumerConfig `json:"config"`
-	}
-	if err := json.Unmarshal(r.Data, &body); err != nil {
-		return nil, badRequest("read the consumer's configuration: " + err.Error())
-	}
-
-	requested := &body.Config
-	isEphemeralPush := requested.Durable == "" && requested.DeliverSubject != ""
-	if !isEphemeralPush || requested.AckPolicy != jetstream.AckNonePolicy {
-		return nil, badRequest("with identities only ephemeral push consumers " +
-			"without acknowledgements are supported")
-	}
-	if inbox := Inbox(r.sender.Name); !strings.HasPrefix(requested.DeliverSubject, inbox+".") {
-		return nil, forbidden("to watch, connect with the inbox prefix " + inbox)
-	}
-
-	filters := requested.FilterSubjects
-	if len(filters) == 0 {
-		filters = []string{cmp.Or(requested.FilterSubject, ">")}
-	}
-	return &jetstream.ConsumerConfig{
-		Name:              name,
-		DeliverSubject:    requested.DeliverSubject,
-		DeliverGroup:      requested.DeliverGroup,
-		DeliverPolicy:     requested.DeliverPolicy,
-		OptStartSeq:       requested.OptStartSeq,
-		OptStartTime:      requested.OptStartTime,
-		ReplayPolicy:      requested.ReplayPolicy,
-		FilterSubjects:    filters,
-		HeadersOnly:       requested.HeadersOnly,
-		FlowControl:       requested.FlowControl,
-		IdleHeartbeat:     requested.IdleHeartbeat,
-		AckPolicy:         jetstream.AckNonePolicy,
-		InactiveThreshold: consumerTimeout,
-		MemoryStorage:     true,
-		Replicas:          1,
-	}, nil
-}
-
 // createConsumer creates a JetStream push consumer on behalf of a client that
 // wants to watch a stream. Its messages go straight to the client and bypass
 // the gateway. So the client must be allowed to read everything that the
@@ -106,9 +60,8 @@ func (g *Gateway) createConsumer(
 	if refusal != nil {
 		return refusal
 	}
-	if stream == leadersStream && len(config.FilterSubjects) == 1 {
-		config.FilterSubjects = narrow(config.FilterSubjects[0], g.rules().Of(r.sender))
-	}
+	w := &watch{owner: r.sender, stream: stream, config: config}
+	w.fitTo(g.rules())
 	for _, filter := range config.FilterSubjects {
 		group, component := scopeOf(stream, filter)
 		if refusal := g.opts.Service.AdmitRead(ctx, group, component); refusal != nil {
@@ -116,63 +69,24 @@ func (g *Gateway) createConsumer(
 		}
 	}
 
-	body, err := json.Marshal(map[string]any{
-		"stream_name": stream,
-		"config":      config,
-		"action":      "create",
-	})
-	if err != nil {
-		return badRequest(err.Error())
-	}
 	release, refusal := g.opts.Service.AdmitWatcher(ctx)
 	if refusal != nil {
 		return refusal
 	}
 
-	consumerID := stream + "." + name
 	var created consumerReply
-	m, err := g.callJetStream(ctx, createConsumerPrefix+consumerID, body, &created)
+	m, err := g.addConsumer(ctx, w, &created)
 	if created.Error != nil {
 		release()
 	} else {
 		// Only an explicit error proves that there is no consumer. After a
 		// timeout it may exist, so it must be supervised as well.
-		isAllowed := func() bool { return g.mayRead(r.sender, stream, config.FilterSubjects) }
-		g.supervise(ctx, consumerID, release, isAllowed)
+		g.supervise(ctx, w, release)
 	}
 	if err != nil {
 		return unavailable(err)
 	}
-	g.reply(r, nil, m.Data)
-	return nil
-}
-
-// narrow replaces a filter for all keys of the bucket of leaders by filters for
-// the keys that some rules name. It keeps the filter if a rule has a pattern,
-// since a watch that silently lacks keys would be worse than a refusal.
-func narrow(filter string, rules access.Rules) []string {
-	isPattern := func(name string) bool { return strings.HasSuffix(name, "*") }
-	var whole, single []string
-	for _, rule := range rules {
-		if rule.Groups == nil || slices.ContainsFunc(slices.Concat(rule.Groups, rule.Components), isPattern) {
-			return []string{filter}
-		}
-		for _, group := range rule.Groups {
-			if rule.Components == nil {
-				whole = append(whole, leadersPrefix+strings.TrimSuffix(journal.Key(group, ""), "_")+"*")
-			}
-			for _, component := range rule.Components {
-				single = append(single, leadersPrefix+journal.Key(group, component))
-			}
-		}
-	}
-	if isAll := slices.Contains([]string{">", leadersPrefix + ">", leadersPrefix + "*.*"}, filter); !isAll || len(rules) == 0 {
-		return []string{filter}
-	}
-
-	// NATS refuses filters that overlap.
-	single = slices.DeleteFunc(single, func(key string) bool { return slices.Contains(whole, key[:strings.LastIndexByte(key, '.')]+".*") })
-	return slices.Compact(slices.Sorted(slices.Values(append(whole, single...))))
+	return g.replyConsumer(r, m)
 }
 
 // mayRead reports whether the current rules let id read everything that the
@@ -188,12 +102,9 @@ func (g *Gateway) mayRead(id *access.Identity, stream string, filters []string) 
 }
 
 // supervise starts a goroutine that polls a consumer, and calls release once it
-// is gone. It deletes the consumer when its owner loses the right to read. When
-// the gateway stops, it makes one last attempt to delete it. consumerID has the
-// form STREAM.NAME.
-func (g *Gateway) supervise(
-	ctx context.Context, consumerID string, release func(), isAllowed func() bool,
-) {
+// is gone. When the gateway stops, it makes one last attempt to delete it.
+func (g *Gateway) supervise(ctx context.Context, w *watch, release func()) {
+	consumerID := w.id()
 	slot := &consumerSlot{release: sync.OnceFunc(release)}
 	g.mu.Lock()
 	g.consumers[consumerID] = slot
@@ -202,13 +113,7 @@ func (g *Gateway) supervise(
 	g.tasks.Go(func() {
 		for running := true; running; {
 			running = sleep.For(ctx, consumerCheckInterval)
-			operation := consumerInfoPrefix
-			if !running || !isAllowed() {
-				operation = deleteConsumerPrefix
-			}
-
-			var reply consumerReply
-			_, err := g.callJetStream(context.WithoutCancel(ctx), operation+consumerID, nil, &reply)
+			reply, err := g.checkConsumer(context.WithoutCancel(ctx), w, !running)
 			if err != nil {
 				g.opts.Logger.DebugContext(ctx, "consumer not checked", "error", err)
 			}
@@ -226,6 +131,47 @@ func (g *Gateway) supervise(
 			delete(g.consumers, consumerID)
 		}
 	})
+}
+
+// checkConsumer applies the current rules to a consumer, and returns JetStream's last reply.
+//
+// If they name other keys, it replaces the consumer by one that sends all current
+// values to the same inbox. An ordered client sees the numbers of the messages
+// begin again, and resumes at once. Any other just goes on reading.
+func (g *Gateway) checkConsumer(ctx context.Context, w *watch, isStopping bool) (reply consumerReply, err error) {
+	next := watch{owner: w.owner, stream: w.stream, config: new(*w.config)}
+	next.fitTo(g.rules())
+	mustEnd := isStopping || !g.mayRead(w.owner, w.stream, next.config.FilterSubjects)
+	if !mustEnd && slices.Equal(next.config.FilterSubjects, w.config.FilterSubjects) {
+		_, err = g.callJetStream(ctx, consumerInfoPrefix+w.id(), nil, &reply)
+		return reply, err
+	}
+
+	if _, err = g.callJetStream(ctx, deleteConsumerPrefix+w.id(), nil, &reply); mustEnd || err != nil || reply.Error != nil {
+		return reply, err
+	}
+	*w = next
+	w.beginWithAllValues()
+	_, err = g.addConsumer(ctx, w, &reply)
+	return reply, err
+}
+
+func (g *Gateway) addConsumer(ctx context.Context, w *watch, reply *consumerReply) (*nats.Msg, error) {
+	body, err := json.Marshal(map[string]any{"stream_name": w.stream, "config": w.config, "action": "create"})
+	if err != nil {
+		return nil, fmt.Errorf("encode the consumer's configuration: %w", err)
+	}
+	return g.callJetStream(ctx, createConsumerPrefix+w.id(), body, reply)
+}
+
+// replyConsumer passes on JetStream's reply about a consumer.
+func (g *Gateway) replyConsumer(r *request, m *nats.Msg) *api.Problem {
+	data, err := asRequested(m.Data)
+	if err != nil {
+		return unavailable(fmt.Errorf("read the answer of JetStream: %w", err))
+	}
+	g.reply(r, nil, data)
+	return nil
 }
 
 // manageConsumer forwards a request to describe or delete a consumer. The
@@ -250,8 +196,7 @@ func (g *Gateway) manageConsumer(
 		// next watcher at once.
 		slot.release()
 	}
-	g.reply(r, nil, m.Data)
-	return nil
+	return g.replyConsumer(r, m)
 }
 
 // answerFlowControl forwards a client's flow control reply, which lets a

@@ -2,13 +2,16 @@ package natsgateway
 
 import (
 	"context"
+	"net/http"
 	"strings"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/wire/cloudevent"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -28,13 +31,18 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 		}
 	}
 
-	// The service never sees the subject, so check here that subject and
-	// payload form a valid record. Its sequence and time do not matter.
-	if err := journal.NewRecord(0, time.Time{}, r.Subject, r.Data).Err; err != nil {
+	event, err := structuredEvent(r.Msg)
+	if err != nil {
 		return badRequest(err.Error())
 	}
 
-	ack, refusal := g.opts.Service.Publish(ctx, r.Data)
+	// The service never sees the subject, so check here that subject and
+	// payload form a valid record. Its sequence and time do not matter.
+	if err := journal.NewRecord(0, time.Time{}, r.Subject, event).Err; err != nil {
+		return badRequest(err.Error())
+	}
+
+	ack, refusal := g.opts.Service.Publish(ctx, event)
 	if refusal != nil {
 		return refusal
 	}
@@ -44,4 +52,19 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 		Duplicate: ack.Duplicate,
 	})
 	return nil
+}
+
+// structuredEvent returns the CloudEvent of a message in the form that the journal stores.
+func structuredEvent(m *nats.Msg) ([]byte, error) {
+	header := http.Header{} // unlike those of NATS, its names ignore case
+	for name := range m.Header {
+		header.Set(name, m.Header.Get(name))
+	}
+	// A whole event stays one, even if its sender repeats attributes in the headers.
+	if cloudevent.IsBinary(header) {
+		if _, err := journal.Decode(m.Data); err != nil {
+			return cloudevent.FromBinary(header, m.Data)
+		}
+	}
+	return cloudevent.DecodeBase64(m.Data)
 }

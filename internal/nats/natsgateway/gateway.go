@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 )
 
@@ -51,14 +53,14 @@ type Service interface {
 // Options configure a [Gateway]. Without Senders it serves only the API, to the anonymous
 // clients of the journal's own account. The others are required.
 type Options struct {
-	// Conn is a connection to the journal's account. The gateway opens
+	// JetStream has a connection to the journal's account. The gateway opens
 	// another one like it, so that clients can't delay journald's messages.
-	Conn    *nats.Conn
-	Senders Senders
-	Service Service
-	API     http.Handler // answers the tunneled HTTP requests
-	Access  func() *access.Control
-	Logger  *slog.Logger
+	JetStream jetstream.JetStream
+	Senders   Senders
+	Service   Service
+	API       http.Handler // answers the tunneled HTTP requests
+	Access    func() *access.Control
+	Logger    *slog.Logger
 }
 
 // Gateway is a proxy between authenticated NATS clients and the journal, which
@@ -80,6 +82,7 @@ type Gateway struct {
 	backlogs  map[string]*backlog      // by the key of the account
 	responses map[string]*response     // by the subject for the next part
 	consumers map[string]*consumerSlot // by STREAM.NAME
+	dropped   map[string]drops         // by the name of the sender
 }
 
 // backlog accounts for the unanswered requests of one account. It exists only
@@ -104,7 +107,7 @@ type request struct {
 
 // Start starts a gateway, which runs until Close.
 func Start(ctx context.Context, opts Options) (*Gateway, error) {
-	conn, err := opts.Conn.Opts.Connect()
+	conn, err := opts.JetStream.Conn().Opts.Connect()
 	if err != nil {
 		return nil, fmt.Errorf("connect the gateway for NATS clients: %w", err)
 	}
@@ -118,7 +121,13 @@ func Start(ctx context.Context, opts Options) (*Gateway, error) {
 		backlogs:   map[string]*backlog{},
 		responses:  map[string]*response{},
 		consumers:  map[string]*consumerSlot{},
+		dropped:    map[string]drops{},
 	}
+	g.tasks.Go(func() {
+		for sleep.For(ctx, dropLogInterval) {
+			g.logDropped()
+		}
+	})
 	if err := g.subscribe(ctx); err != nil {
 		g.Close()
 		return nil, fmt.Errorf("subscribe to the requests of NATS clients: %w", err)
@@ -156,6 +165,7 @@ func (g *Gateway) Close() {
 	g.cancel()
 	g.tasks.Wait()
 	g.conn.Close()
+	g.logDropped()
 }
 
 // dispatch starts a goroutine for a message. It must not block, since all

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 )
 
@@ -26,15 +27,17 @@ func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
 		return forbidden("no rule of auth.rules gives " + r.sender.Name + " a role")
 	}
 
-	if strings.HasPrefix(r.Subject, flowPrefix) {
+	switch {
+	case strings.HasPrefix(r.Subject, flowPrefix):
 		return g.answerFlowControl(r)
-	}
-	if key, ok := strings.CutPrefix(r.Subject, directGetPrefix); ok {
-		group, component := scopeOf(leadersStream, key)
-		if refusal := g.opts.Service.AdmitRead(ctx, group, component); refusal != nil {
-			return refusal
-		}
-		return g.forward(ctx, r, r.Subject)
+	case strings.HasPrefix(r.Subject, directGetPrefix):
+		return g.getDirectly(ctx, r)
+	case r.Subject == messageGetSubject:
+		return g.getMessage(ctx, r)
+	case r.Subject == accountInfoSubject:
+		return g.accountInfo(ctx, r)
+	case r.Subject == streamNamesSubject:
+		return g.streamNames(ctx, r)
 	}
 
 	// The remaining subjects consist of an operation, a stream and arguments,
@@ -74,7 +77,7 @@ func (g *Gateway) callJetStream(
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	m, err := g.conn.RequestWithContext(ctx, subject, body)
+	m, err := g.conn.RequestWithContext(ctx, natsconn.InDomain(g.opts.JetStream, subject), body)
 	if err == nil && result != nil {
 		err = json.Unmarshal(m.Data, result)
 	}
@@ -84,13 +87,31 @@ func (g *Gateway) callJetStream(
 	return m, nil
 }
 
-// forward answers a client with JetStream's reply to an empty request.
-func (g *Gateway) forward(ctx context.Context, r *request, subject string) *api.Problem {
-	m, err := g.callJetStream(ctx, subject, nil, nil)
-	if err != nil {
-		return unavailable(err)
+// accountInfo answers the request with which clients test for JetStream. It
+// leaves out the usage and limits of the journal's account, which are not theirs.
+func (g *Gateway) accountInfo(ctx context.Context, r *request) *api.Problem {
+	if refusal := g.opts.Service.AdmitRequest(ctx); refusal != nil {
+		return refusal
 	}
-	g.reply(r, m.Header, m.Data)
+	g.replyJSON(r, nil, jetstream.AccountInfo{Tier: jetstream.Tier{Streams: len(readableStreams())}})
+	return nil
+}
+
+// streamNames lists the readable streams, or those among them with a subject.
+func (g *Gateway) streamNames(ctx context.Context, r *request) *api.Problem {
+	if refusal := g.opts.Service.AdmitRequest(ctx); refusal != nil {
+		return refusal
+	}
+	var query struct {
+		Subject string `json:"subject"`
+	}
+	if err := json.Unmarshal(r.Data, &query); err != nil && len(r.Data) > 0 {
+		return badRequest("read the request: " + err.Error())
+	}
+	names := slices.DeleteFunc(readableStreams(), func(stream string) bool {
+		return query.Subject != "" && query.Subject != ">" && !strings.HasPrefix(query.Subject, subjectPrefixOf(stream))
+	})
+	g.replyJSON(r, nil, map[string]any{"streams": names, "total": len(names), "offset": 0, "limit": len(readableStreams())})
 	return nil
 }
 
@@ -120,6 +141,11 @@ func (g *Gateway) streamInfo(ctx context.Context, r *request) *api.Problem {
 	if info.Config.Name == natsnames.Journal {
 		// These hold for every client of the gateway, and released ones insist on them.
 		info.Config.DenyPurge, info.Config.Subjects = true, []string{eventPrefix + ">"}
+	}
+	// Node's client takes a refused direct get for a missing key, so steer clients
+	// to getMessage. The accounts on external servers may not permit that subject.
+	if _, isExternal := g.opts.Senders.(External); !isExternal && g.opts.Access() != nil {
+		info.Config.AllowDirect = false
 	}
 
 	data, err := json.Marshal(&info)

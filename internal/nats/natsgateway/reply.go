@@ -40,6 +40,8 @@ const codeNotAvailable jetstream.ErrorCode = 10008
 func (g *Gateway) refuse(r *request, p *api.Problem) {
 	status := strconv.Itoa(p.Status)
 	switch {
+	case r.Reply == "" && r.sender != nil && strings.HasPrefix(r.Subject, eventPrefix):
+		g.noteDropped(r.sender.Name, p.Detail)
 	case r.Subject == natsapi.Subject:
 		// A tunneled HTTP request gets the problem as its response body.
 		g.replyJSON(r, nats.Header{natsapi.StatusHeader: {status}}, p)

@@ -27,8 +27,13 @@ const (
 	leadersStream = natsnames.KV + natsnames.Leaders // the stream behind the key-value bucket of leaders
 	leadersPrefix = "$KV." + natsnames.Leaders + "."
 
+	accountInfoSubject = "$JS.API.INFO"
+	streamNamesSubject = "$JS.API.STREAM.NAMES"
+	messageGetSubject  = "$JS.API.STREAM.MSG.GET." + leadersStream
+	directGetSubject   = "$JS.API.DIRECT.GET." + leadersStream
+
 	streamInfoPrefix     = "$JS.API.STREAM.INFO."
-	directGetPrefix      = "$JS.API.DIRECT.GET." + leadersStream + "."
+	directGetPrefix      = directGetSubject + "."
 	createConsumerPrefix = "$JS.API.CONSUMER.CREATE."
 	consumerInfoPrefix   = "$JS.API.CONSUMER.INFO."
 	deleteConsumerPrefix = "$JS.API.CONSUMER.DELETE."
@@ -36,6 +41,14 @@ const (
 
 // readableStreams returns the streams that clients can read.
 func readableStreams() []string { return []string{journalStream, leadersStream} }
+
+// subjectPrefixOf returns the beginning of all subjects of a readable stream.
+func subjectPrefixOf(stream string) string {
+	if stream == leadersStream {
+		return leadersPrefix
+	}
+	return eventPrefix
+}
 
 // sharedServices returns the subjects that any gateway can serve. In contrast,
 // the next part of a response must come from the gateway that holds it.
@@ -77,8 +90,8 @@ func PermissionsOf(rules access.Rules, id *access.Identity) *Permissions {
 		return nil
 	}
 
-	// Every role may call the API and manage its own consumers.
-	publish := []string{natsapi.Subject, natsapi.BodyPrefix + ">", flowPrefix + ">"}
+	// Every role may call the API, look up the streams, and manage its own consumers.
+	publish := []string{natsapi.Subject, natsapi.BodyPrefix + ">", flowPrefix + ">", accountInfoSubject, streamNamesSubject, messageGetSubject}
 	for _, stream := range readableStreams() {
 		publish = append(publish,
 			streamInfoPrefix+stream,
@@ -169,11 +182,7 @@ func verbsFor(kind string) []access.Verb {
 // A token that does not decode to a valid name counts as a wildcard, so an odd
 // filter requires more rights, never fewer.
 func scopeOf(stream, filter string) (group, component string) {
-	prefix := eventPrefix
-	if stream == leadersStream {
-		prefix = leadersPrefix
-	}
-	rest, ok := strings.CutPrefix(filter, prefix)
+	rest, ok := strings.CutPrefix(filter, subjectPrefixOf(stream))
 	if !ok {
 		return "", ""
 	}
