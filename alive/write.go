@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -208,7 +209,8 @@ func (b *Bucket) writeOnce(
 	if id != "" {
 		header.Set(jetstream.MsgIDHeader, id)
 	}
-	m, err := b.request(ctx, &nats.Msg{Subject: subjectPrefix + journal.Key(key.Group, key.Candidate), Data: value, Header: header})
+	subject := natsconn.InDomain(b.js, subjectPrefix+journal.Key(key.Group, key.Candidate))
+	m, err := b.request(ctx, &nats.Msg{Subject: subject, Data: value, Header: header})
 	if err != nil {
 		return 0, wrapUnknownOutcome(err)
 	}

@@ -157,6 +157,9 @@ func (c *checker) nats() {
 
 	c.require("nats.url", n.URL != "",
 		"is empty, and embedded is false: there is no journal to write to")
+	c.require("nats.domain", !strings.ContainsAny(n.Domain, ".*> \t\r\n"), "is not a name such as hub, without dots, wildcards or spaces")
+	isPrefix := !strings.ContainsAny(n.InboxPrefix, "*> \t\r\n") && !strings.Contains("."+n.InboxPrefix+".", "..")
+	c.require("nats.inboxPrefix", n.InboxPrefix == "" || isPrefix, "is not a subject such as _INBOX_team, without wildcards or a final dot")
 	c.servers("nats.url", n.URL)
 	c.require("nats.maxBytes", n.MaxBytes > 0 || n.URL == "", "is needed with nats.url")
 	c.require("nats.listen", n.Listen == "", "is for the embedded server only")
@@ -187,6 +190,9 @@ func (c *checker) embedded(n *NATS) {
 	c.require("nats.url", n.URL == "", "is set, and embedded is true: set only one of them")
 	c.require("nats.credentials", n.Credentials == "", "is for nats.url only")
 	c.require("nats.systemCredentials", n.SystemCredentials == "", "is for nats.url only")
+	c.require("nats.assumeSync", !n.AssumeSync, "is for nats.url only")
+	c.require("nats.domain", n.Domain == "", "is for nats.url only")
+	c.require("nats.inboxPrefix", n.InboxPrefix == "", "is for nats.url only")
 	c.require("nats.tls", n.TLS == TLS{}, "is for nats.url only")
 	if n.Listen != "" {
 		c.listen("nats.listen", n.Listen)

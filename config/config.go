@@ -73,6 +73,15 @@ type NATS struct {
 	// disk, and for strong reads of a replicated journal.
 	SystemCredentials string `json:"systemCredentials"`
 	TLS               TLS    `json:"tls"`
+	// AssumeSync vouches that the servers have `sync_interval: always`, so that
+	// `journald check` passes without the system account.
+	AssumeSync bool `json:"assumeSync"`
+	// Domain is the JetStream domain that stores the journal, if the servers are
+	// leaf nodes.
+	Domain string `json:"domain"`
+	// InboxPrefix is the prefix of reply subjects, for a user that may not
+	// subscribe to `_INBOX.>`.
+	InboxPrefix string `json:"inboxPrefix"`
 	// Identities enables access control for the clients of external NATS
 	// servers. The servers need the accounts that `journald nats permissions`
 	// prints.

@@ -68,6 +68,9 @@ nats:
   # credentials: /etc/leader-journald/journald.creds
   # systemCredentials: ""       # to verify that the servers sync each write to disk, and for strong reads
   # tls: {ca: "", cert: "", key: ""}
+  # assumeSync: false           # vouch for sync_interval: always, without the system account
+  # domain: ""                  # of JetStream, behind a leaf node
+  # inboxPrefix: ""             # if the user may not subscribe to _INBOX.>
   # identities: false           # serve the clients in the accounts of `journald nats permissions`
 
 # The Kubernetes API server. If both are empty: the in-cluster configuration, or else the usual kubeconfig.

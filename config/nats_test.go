@@ -26,6 +26,10 @@ func TestNATSPortsNeedProtection(t *testing.T) {
 		{auth + cluster + "listen: '127.0.0.1:6222'}}", "nats.cluster.ca: is missing"},
 		{auth + cluster + "listen: '0.0.0.0:6222'}}\ninsecure: true", ""},
 		{cluster + "listen: '0.0.0.0:6222', ca: ca}}", "nats.cluster.ca: needs tls.cert"},
+		{"nats: {domain: hub}", "nats.domain: is for nats.url only"},
+		{"nats: {url: a, maxBytes: 1GiB, domain: a.b}", "nats.domain: is not a name"},
+		{"nats: {url: a, maxBytes: 1GiB, inboxPrefix: 'team.>'}", "nats.inboxPrefix: is not a subject"},
+		{"nats: {url: a, maxBytes: 1GiB, inboxPrefix: team.}", "nats.inboxPrefix: is not a subject"},
 		{"nats: {identities: true}", "needs auth.rules"},
 	} {
 		file := filepath.Join(t.TempDir(), "journald.yaml")

@@ -161,6 +161,7 @@ type Projector struct {
 	targets      *targetCache
 	pushFailures *pushFailureLog
 	anomalies    *anomalyLog
+	unstored     unstoredBatches
 	drops        keyDrops
 
 	// mu protects the fields up to logEndAtStart. Only the loop changes the
@@ -665,6 +666,8 @@ const (
 // stored, or this instance stops acting.
 func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 	b.Events = journal.JoinHandOvers(b.Events)
+	p.unstored.note(b.ID, nil)
+	defer p.unstored.remove(b.ID)
 	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
 		last, err := p.appendAll(ctx, b.Events)
 		if err == nil {
@@ -674,6 +677,7 @@ func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 		if ctx.Err() != nil {
 			return
 		}
+		p.unstored.note(b.ID, err)
 		p.cfg.Logger.Error("failed to append the projector's records",
 			"error", err, "events", len(b.Events), "retryIn", wait)
 	}

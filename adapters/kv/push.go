@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -92,7 +93,7 @@ func (b *Bucket) replace(
 
 	expected := strconv.FormatUint(current.revision, 10)
 	revision, err := b.writer.write(ctx, &nats.Msg{
-		Subject: subjectPrefix + key,
+		Subject: natsconn.InDomain(b.js, subjectPrefix+key),
 		Data:    text,
 		Header:  nats.Header{jetstream.ExpectedLastSubjSeqHeader: {expected}},
 	})

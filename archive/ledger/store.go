@@ -141,7 +141,7 @@ func (s *Store) put(ctx context.Context, key string, value []byte, revision uint
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	m := &nats.Msg{Subject: subjectPrefix + key, Data: value}
+	m := &nats.Msg{Subject: natsconn.InDomain(s.js, subjectPrefix+key), Data: value}
 	_, err := s.js.PublishMsg(ctx, m, append(opts, jetstream.WithExpectLastSequencePerSubject(revision))...)
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {
 		switch e.ErrorCode {

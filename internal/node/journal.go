@@ -93,6 +93,7 @@ func (n *Node) streamOptions() (stream.Options, error) {
 		o.DataDir = n.effective.Data
 		o.Credentials = c.Credentials
 		o.SystemCredentials = c.SystemCredentials
+		o.AssumeSync, o.Domain, o.InboxPrefix = c.AssumeSync, c.Domain, c.InboxPrefix
 		var err error
 		if o.TLS, err = (tlsfile.Files{CA: c.TLS.CA, Certificate: c.TLS.Cert, Key: c.TLS.Key}).Load(); err != nil {
 			return o, misconfigured(fmt.Errorf("nats.tls: %w", err))

@@ -18,6 +18,7 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 		Version:   n.config.Version,
 		Replicas:  n.effective.NATS.Replicas,
 		Progress:  n.progress,
+		Inspect:   n.Log.Inspect,
 		Grace:     status.DefaultGrace,
 
 		Credentials: n.credentials,
@@ -45,6 +46,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 func (n *Node) progress() status.Progress {
 	s := n.Projector.Status()
 	p := status.Progress{Active: s.Active, Applied: s.Applied, Epoch: s.Epoch, Retention: n.backup != nil && n.backup.IsPrepared()}
+	if waited, refusal := n.Projector.Unstored(); waited > status.DefaultGrace {
+		p.AppendFault = status.AppendFault(refusal)
+	}
 	if embedded := n.Log.Server(); embedded != nil {
 		p.Store = embedded.MaxStore()
 	}

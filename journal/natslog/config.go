@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -68,7 +69,15 @@ func (l *Log) openStream(ctx context.Context) error {
 		return l.findStream(ctx)
 	}
 
+	// The check may outlast an attempt, so it has the whole time.
+	room := &roomCheck{Log: l}
+	defer room.release(ctx)
+	checkRoom := sync.OnceValue(func() error { return room.check(ctx) })
+
 	return l.retry(ctx, "open the stream", func(ctx context.Context) (err error) {
+		if err := l.checkInbox(); err != nil {
+			return err
+		}
 		if l.opts.Retention {
 			if err := SettleRebuild(ctx, l.js, l.opts.Instance, l.logger); err != nil {
 				return err
@@ -76,7 +85,7 @@ func (l *Log) openStream(ctx context.Context) error {
 		}
 		l.stream, err = l.js.Stream(ctx, Name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			l.stream, err = l.createStream(ctx, want)
+			l.stream, err = l.createStream(ctx, want, checkRoom)
 		}
 		if err != nil {
 			return err
@@ -101,7 +110,7 @@ func (l *Log) openStream(ctx context.Context) error {
 }
 
 // createStream creates the stream, unless it would take the place of a lost journal.
-func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (jetstream.Stream, error) {
+func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, checkRoom func() error) (jetstream.Stream, error) {
 	switch o := &l.opts; {
 	case o.Restoring:
 		config = restoringConfig(config)
@@ -115,6 +124,9 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig) (
 		}
 	}
 	if err := l.checkNewStreamsAreSafe(); err != nil {
+		return nil, err
+	}
+	if err := checkRoom(); err != nil {
 		return nil, err
 	}
 	config.MaxBytes = l.wantedSize(ctx, 0)

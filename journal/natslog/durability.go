@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 )
 
@@ -20,25 +23,55 @@ import (
 // failure can lose acknowledged events. The journal needs sync_interval set to
 // always on every server that stores its stream. Open fails if a server is
 // known to lack that setting. If it can't find out, it continues, and Verified
-// is false.
+// is false unless [Options.AssumeSync] is set.
 type Durability struct {
 	Verified bool
 	Detail   string // the reason for this result
 }
 
-// Durability returns the result of the check in Open. An embedded server always
+// syncCheck has what is known about the servers' sync settings.
+type syncCheck struct {
+	system *nats.Conn // nil if they can't be asked
+
+	mu      sync.Mutex
+	answers map[string]bool // the last one of each server
+	result  Durability
+	fault   error // a server is known not to sync
+}
+
+// syncCheckInterval is the time between two questions. A server can change its
+// setting with a restart, and the stream can move to another.
+const syncCheckInterval = 30 * time.Second
+
+// Durability returns the result of the last check. An embedded server always
 // syncs. External servers reveal their setting only to the system account, so
 // they are checked only if [Options.SystemCredentials] is set.
-func (l *Log) Durability() Durability { return l.durability }
+func (l *Log) Durability() Durability {
+	l.syncCheck.mu.Lock()
+	defer l.syncCheck.mu.Unlock()
+	return l.syncCheck.result
+}
 
-// externalDurability asks the servers of the stream for their sync setting. It
-// fails if one of them acknowledges events before they are on disk.
-func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
-	if l.opts.SystemCredentials == "" {
+func (c *syncCheck) lastFault() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.fault
+}
+
+// openSyncCheck asks the servers of the stream for their sync setting, now and
+// until Close. It fails if one of them acknowledges events before they are on disk.
+func (l *Log) openSyncCheck(ctx context.Context) error {
+	c := &l.syncCheck
+	switch {
+	case l.opts.SystemCredentials != "":
+	case l.opts.AssumeSync:
+		c.result = Durability{Verified: true, Detail: "nats.assumeSync vouches that the servers sync every write"}
+		return nil
+	default:
 		l.logger.Warn("durability is not verified", "missing", "nats.systemCredentials")
-		return Durability{
-			Detail: "not verified: the server tells its sync setting only to the system account (nats.systemCredentials)",
-		}, nil
+		c.result.Detail = "not verified: the server tells its sync setting only to the system account (nats.systemCredentials); " +
+			"if you know that all servers have sync_interval: always, set nats.assumeSync"
+		return nil
 	}
 
 	opts := []nats.Option{natsconn.Credentials(l.opts.SystemCredentials)}
@@ -47,24 +80,54 @@ func (l *Log) externalDurability(ctx context.Context) (Durability, error) {
 	}
 	peers, err := l.streamPeers(ctx)
 	if err != nil {
-		return Durability{}, err
+		return err
 	}
-	nc, err := l.connect(ctx, l.opts.URL, opts...)
-	if err != nil {
-		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
+	if c.system, err = l.connect(ctx, l.opts.URL, opts...); err != nil {
+		return fmt.Errorf("ask how the servers sync: %w", err)
 	}
 
 	if len(peers) > 1 {
-		if err := l.useSystemAccount(ctx, nc); err != nil {
+		if err := l.useSystemAccount(ctx, c.system); err != nil {
 			l.logger.Warn("reads can't be confirmed by a majority", "error", err)
 		}
 	}
 
-	answers, err := askFsyncSettings(ctx, nc, peers)
-	if err != nil {
-		return Durability{}, fmt.Errorf("ask how the servers sync: %w", err)
+	c.answers = map[string]bool{}
+	if err := c.ask(ctx, peers); err != nil {
+		return err
 	}
-	return checkFsyncSettings(peers, answers)
+	var repeating sync.WaitGroup
+	ctx, stop := context.WithCancel(l.lifetime)
+	repeating.Go(func() { l.repeatSyncCheck(ctx) })
+	l.onClose(func(context.Context) error { stop(); repeating.Wait(); return nil })
+	return c.lastFault()
+}
+
+func (l *Log) repeatSyncCheck(ctx context.Context) {
+	for sleep.For(ctx, syncCheckInterval) {
+		peers, err := l.streamPeers(ctx)
+		if err == nil {
+			err = l.syncCheck.ask(ctx, peers)
+		}
+		if err != nil {
+			l.logger.DebugContext(ctx, "durability not checked again", "error", err)
+		}
+	}
+}
+
+// ask brings the result up to date. A silent server keeps its last answer.
+func (c *syncCheck) ask(ctx context.Context, peers []string) error {
+	answers, err := askFsyncSettings(ctx, c.system, peers)
+	if err != nil {
+		return fmt.Errorf("ask how the servers sync: %w", err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.Copy(c.answers, answers)
+	if c.result, c.fault = checkFsyncSettings(peers, c.answers); c.fault != nil {
+		c.result.Detail = c.fault.Error()
+	}
+	return nil
 }
 
 // streamPeers returns the names of the servers that store the stream.

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/nats/identity"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 )
 
 // Identity returns a text that is the same for all instances of a journal, and
@@ -23,6 +24,9 @@ func (l *Log) createWithIdentity(ctx context.Context, config jetstream.StreamCon
 	s, err := l.js.CreateStream(ctx, identity.With(config, identity.Metadata, string(id)))
 	if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
 		return nil, errCreatedMeanwhile
+	}
+	if l.opts.Server == nil {
+		err = natsconn.ExplainShortage(err, config.Storage)
 	}
 	return s, err
 }

@@ -111,7 +111,7 @@ func (l *Lease) Acquire(ctx context.Context) (context.Context, error) {
 			l.ttl, minLeaseTTL)
 	}
 
-	presence, err := l.js.Conn().Subscribe(nats.NewInbox(), func(m *nats.Msg) { _ = m.Respond(nil) })
+	presence, err := l.js.Conn().Subscribe(l.js.Conn().NewInbox(), func(m *nats.Msg) { _ = m.Respond(nil) })
 	if err != nil {
 		return nil, fmt.Errorf("acquire the lease: %w", err)
 	}
@@ -223,8 +223,8 @@ func (l *Lease) isAbandoned(ctx context.Context, entry jetstream.KeyValueEntry) 
 		l.seenRevision, l.seenAt = entry.Revision(), time.Now()
 	}
 	_, subject, _ := strings.Cut(string(entry.Value()), " ")
-	if time.Since(l.seenAt) < abandonedAfter || !strings.HasPrefix(subject, nats.InboxPrefix) {
-		return false // an earlier release names no subject
+	if time.Since(l.seenAt) < abandonedAfter || !strings.HasPrefix(subject, inboxPrefix(l.js.Conn())) {
+		return false // an earlier release names no subject, and one with another prefix may be out of reach
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, maxRenewInterval)

@@ -18,6 +18,7 @@ func openLimited(t *testing.T) *Log {
 	t.Helper()
 	srv, url := natsenv.Server(t, func(o *server.Options) {
 		o.JetStreamLimits = server.JSLimitOpts{MaxRequestBatch: 100, MaxAckPending: 100, MaxBatchSize: 100}
+		o.JetStreamMaxMemory = 2 * natsconn.RequiredSize
 	})
 	require.NoError(t, srv.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": {
 		MaxMemory: -1, MaxStore: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1, MaxBytesRequired: true,

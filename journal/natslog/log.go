@@ -48,6 +48,13 @@ type Options struct {
 	// write.
 	SystemCredentials string
 
+	// AssumeSync vouches that the servers of URL sync every write. It counts
+	// only without SystemCredentials.
+	AssumeSync bool
+
+	Domain      string // for URL: the JetStream domain, if the servers are leaf nodes of it
+	InboxPrefix string // for URL: the prefix of reply subjects; default: _INBOX
+
 	// Existing means that the stream at URL must exist. Open neither
 	// creates nor changes it.
 	Existing bool
@@ -128,7 +135,7 @@ type Log struct {
 
 	opts             Options
 	logger           *slog.Logger
-	durability       Durability
+	syncCheck        syncCheck
 	url              string // URL for network clients, or ""
 	hasGateway       bool
 	isCheckingServer atomic.Bool // see CheckServerAfter
@@ -223,7 +230,7 @@ func (l *Log) start(ctx context.Context) error {
 	l.onClose(l.queue.close)
 
 	if err := l.openStream(ctx); err != nil {
-		return err
+		return l.explainSilence(err)
 	}
 	gateway := l.stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata]
 	l.hasGateway = gateway != "" && gateway != natsapi.ForReleasedClients && (gateway != natsapi.ForAllClients || l.opts.Existing)
@@ -232,8 +239,7 @@ func (l *Log) start(ctx context.Context) error {
 	}
 
 	if l.opts.Server == nil && !l.opts.Existing {
-		var err error
-		if l.durability, err = l.externalDurability(ctx); err != nil {
+		if err := l.openSyncCheck(ctx); err != nil {
 			return err
 		}
 	}
@@ -267,7 +273,7 @@ func (l *Log) connectServer(ctx context.Context) error {
 			l.opts.MaxBytes, srv.MaxStore(), largest, storesize.MinStore(l.opts.MaxBytes))
 	}
 
-	l.durability = Durability{Verified: true, Detail: "the embedded server syncs every write"}
+	l.syncCheck.result = Durability{Verified: true, Detail: "the embedded server syncs every write"}
 	l.url = srv.ClientURL()
 	var err error
 	if l.nc, err = l.connect(ctx, nats.DefaultURL, nats.InProcessServer(srv), srv.User()); err != nil {
@@ -305,6 +311,9 @@ func (l *Log) connectURL(ctx context.Context) error {
 	if l.opts.Existing {
 		opts = append(opts, nats.SetCustomDialer(impatientDialer{}))
 	}
+	if l.opts.InboxPrefix != "" {
+		opts = append(opts, nats.CustomInboxPrefix(l.opts.InboxPrefix))
+	}
 	if l.opts.Credentials != "" {
 		opts = append(opts, natsconn.Credentials(l.opts.Credentials))
 	}
@@ -336,7 +345,12 @@ func (l *Log) connectURL(ctx context.Context) error {
 		return fmt.Errorf("max_payload of %s is %d bytes; events need %d",
 			redact.Servers(l.nc.ConnectedUrl()), have, want)
 	}
-	if l.js, err = jetstream.New(l.nc); err != nil {
+	if l.opts.Domain == "" {
+		l.js, err = jetstream.New(l.nc)
+	} else {
+		l.js, err = jetstream.NewWithDomain(l.nc, l.opts.Domain)
+	}
+	if err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
 	l.consumerJS = l.js

@@ -218,6 +218,9 @@ func (l *Log) retry(ctx context.Context, action string, request func(context.Con
 		// found" is only believed after catchUpTimeout.
 		mayAppear := errors.Is(err, jetstream.ErrStreamNotFound) && (time.Since(start) < catchUpTimeout || l.mayBeRebuilding(ctx))
 		retryable := isTemporary(err) || mayAppear
+		if errors.Is(err, natsconn.ErrShortage) { // another instance may be taking the room for this very journal
+			retryable = time.Since(start) < shortageTimeout
+		}
 		if !retryable || ctx.Err() != nil {
 			return fmt.Errorf("%s: %w", action, err)
 		}

@@ -33,6 +33,9 @@ type Options struct {
 	Credentials       string      // for URL: file with the user's JWT and key
 	SystemCredentials string      // for URL: such a file of the system account
 	TLS               *tls.Config // for URL
+	AssumeSync        bool        // for URL
+	Domain            string      // for URL
+	InboxPrefix       string      // for URL
 
 	// DataDir is a directory for URL, in which Open notes that the journal
 	// exists. It then creates no empty one. It is optional.
@@ -106,6 +109,9 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		Credentials:       opts.Credentials,
 		SystemCredentials: opts.SystemCredentials,
 		TLS:               opts.TLS,
+		AssumeSync:        opts.AssumeSync,
+		Domain:            opts.Domain,
+		InboxPrefix:       opts.InboxPrefix,
 		Existing:          opts.Existing,
 		Importing:         opts.Importing,
 		Guard:             opts.Guard,

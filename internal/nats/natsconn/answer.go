@@ -14,7 +14,11 @@ const (
 	codeNotAssigned     jetstream.ErrorCode = 10007
 	codeNotAvailable    jetstream.ErrorCode = 10008
 	codeNotLeader       jetstream.ErrorCode = 10009
+	codeTooManyStreams  jetstream.ErrorCode = 10027
+	codeNoMemory        jetstream.ErrorCode = 10028
+	codeNoStorage       jetstream.ErrorCode = 10047
 	codeMaxBytesNeeded  jetstream.ErrorCode = 10113
+	codeStreamTooLarge  jetstream.ErrorCode = 10122
 	codeTooManyRequests jetstream.ErrorCode = 10167
 )
 

@@ -41,10 +41,10 @@ func BucketConfig(name, description string, replicas int) jetstream.StreamConfig
 // for a stream that another process is still creating.
 const pollInterval = 50 * time.Millisecond
 
-// requiredSize is the size of a bucket in an account that requires one. The
+// RequiredSize is the size of a bucket in an account that requires one. The
 // leaders of some 200,000 components fit into it, and the seals of two million
 // records. `nats stream edit` can change it.
-const requiredSize = 64 << 20
+const RequiredSize = 64 << 20
 
 // WithRequiredSize creates a stream without a size limit if possible. Some NATS
 // accounts forbid that (max_bytes_required); create is then called a second
@@ -78,13 +78,13 @@ func OpenStream(
 		return s, false, err
 	}
 
-	err = WithRequiredSize(requiredSize, func(maxBytes int64) (err error) {
+	err = WithRequiredSize(RequiredSize, func(maxBytes int64) (err error) {
 		config.MaxBytes = maxBytes
 		s, err = js.CreateStream(ctx, config)
 		return err
 	})
 	if !errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
-		return s, err == nil, err
+		return s, err == nil, ExplainShortage(err, config.Storage)
 	}
 
 	// Another process is creating the stream. Until that is done, a cluster

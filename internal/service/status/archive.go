@@ -11,10 +11,11 @@ import (
 const maxArchiveLag = time.Minute
 
 func (s *Sampler) sampleArchive(ctx context.Context) {
-	state := s.opts.Archive(ctx)
+	state, isActive := s.opts.Archive(ctx), s.opts.Progress().Active // the listing of a standby may be old
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.archive = state
+	s.archived.set(!isActive || state == nil || state.Sequence == nil || *state.Sequence >= state.Cut)
 }
 
 func (s *Sampler) archiveFault() string {

@@ -100,6 +100,8 @@ func (s *Sampler) Report() Report {
 		r.Checks = append(r.Checks, api.Concern{Name: "data", Severity: api.Critical, Detail: "the data directory of this instance " +
 			"was deleted, so what it has stored is lost when it stops; try `journald export` before that"})
 	}
+	s.reportStreams(&r)
+	s.reportDecisions(&r, progress.AppendFault)
 	s.reportClock(&r, progress.ClockStep)
 	s.reportRebuild(&r)
 	s.reportRoom(&r, progress.Store)

@@ -24,6 +24,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/identity"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/view"
@@ -41,9 +42,9 @@ const (
 	// denied it. Each denial is a line in the logs of both programs.
 	deniedPause = time.Hour
 
-	// probeSubject is a key of the heartbeats' bucket. The key of a candidate
+	// probeKey is a key of the heartbeats' bucket. The key of a candidate
 	// has two tokens, so every version of journald skips this one.
-	probeSubject = "$KV." + alive.Name + ".probe"
+	probeKey = "$KV." + alive.Name + ".probe"
 
 	leaseKey = "projector"
 )
@@ -66,6 +67,9 @@ type Options struct {
 	Receivers func(context.Context) []api.Receiver
 
 	Identity identity.Journal
+
+	// Inspect returns the faults of the journal's stream. It may be nil.
+	Inspect func(*jetstream.StreamInfo) error
 
 	// Concerns returns further checks that fail. It may be nil.
 	Concerns func() []api.Concern
@@ -95,6 +99,9 @@ type Progress struct {
 	Store     int64          `json:"store,omitzero"` // nats.maxStore of an embedded server
 	ClockStep view.ClockStep `json:"-"`              // the last one, or zero
 
+	// AppendFault is set while the projector can't store its records; see [AppendFault].
+	AppendFault string `json:"appendFault,omitzero"`
+
 	// Retention is set if the instance can read a journal that is cut.
 	Retention bool `json:"retention,omitzero"`
 }
@@ -114,6 +121,7 @@ type Sampler struct {
 	observers map[string]observerSample
 	receivers []api.Receiver
 	archive   *api.Archive
+	archived  outcome // fails while the stream begins after the end of the archive
 	notifying outcome // fails while the state of a receiver is not known
 	clock     wallClock
 	rebuilder string
@@ -215,9 +223,9 @@ func (s *Sampler) noteDenials() (stop func()) {
 }
 
 func (s *Sampler) noteDenial(err error) {
-	subjects := []string{rollCallSubject, probeSubject}
+	subjects := []string{rollCallSubject, s.probeSubject()}
 	for _, name := range streamNames() {
-		subjects = append(subjects, infoSubject(name))
+		subjects = append(subjects, s.infoSubject(name))
 	}
 
 	s.mu.Lock()
@@ -236,19 +244,21 @@ func (s *Sampler) isDenied(subject string) bool {
 	return ok && time.Since(at) < deniedPause
 }
 
+func (s *Sampler) probeSubject() string { return natsconn.InDomain(s.opts.JetStream, probeKey) }
+
 // sampleRenewal writes to the bucket of the heartbeats as a renewal does. Asking
 // for the bucket's state would prove nothing: a leader that is cut off goes on
 // answering for 10 to 20 s.
 func (s *Sampler) sampleRenewal(ctx context.Context) {
 	var err error
-	if !s.isDenied(probeSubject) {
+	if !s.isDenied(s.probeSubject()) {
 		err = nats.ErrDisconnected
 		// Without a connection, probes would pile up in the client's buffer.
 		if s.opts.JetStream.Conn().IsConnected() {
-			_, err = s.opts.JetStream.Publish(ctx, probeSubject, []byte("{}"))
+			_, err = s.opts.JetStream.Publish(ctx, s.probeSubject(), []byte("{}"))
 		}
 	}
-	isDenied := s.isDenied(probeSubject)
+	isDenied := s.isDenied(s.probeSubject())
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,6 +2,7 @@ package status_test
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -235,5 +236,30 @@ func TestObserverWorksIfItsPositionAdvances(t *testing.T) {
 			{Name: "kubernetes", State: api.Unknown},
 			{Name: "consul", State: api.Unknown}, {Name: "patroni", State: api.Unknown}, {Name: "etcd", State: api.Observing},
 		}, r.Observers)
+	})
+}
+
+func TestStandbyReportsUnstoredDecisions(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		createStreams(t, connect(t, url), 1)
+		fault := status.AppendFault(fmt.Errorf("%w: leadership.secret", nats.ErrPermissionViolation))
+		run(t, status.Options{JetStream: connect(t, url), Instance: "a"}, status.Progress{Active: true, AppendFault: fault})
+		b, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "b"}, status.Progress{})
+		await(t, b, func(t require.TestingT, r status.Report) {
+			require.Contains(t, r.Checks, api.Concern{Name: "decisions", Severity: api.Critical,
+				Detail: "a can't store its decisions, so failovers wait; allow its NATS user to publish to leadership.>"})
+		})
+	})
+}
+
+func TestLossesThatTheStreamDoesNotShow(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		archive := func(context.Context) *api.Archive { return &api.Archive{Sequence: new(uint64(4)), Cut: 9} }
+		s, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "a", Archive: archive}, status.Progress{Active: true})
+		await(t, s, func(t require.TestingT, r status.Report) {
+			require.Regexp(t, "no stream LEADERSHIP any more.*the records 5 to 9 are neither", fmt.Sprint(r.Checks))
+		})
 	})
 }

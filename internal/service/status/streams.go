@@ -23,7 +23,9 @@ func streamNames() []string {
 	}
 }
 
-func infoSubject(stream string) string { return jetstream.DefaultAPIPrefix + "STREAM.INFO." + stream }
+func (s *Sampler) infoSubject(stream string) string {
+	return natsconn.InDomain(s.opts.JetStream, jetstream.DefaultAPIPrefix+"STREAM.INFO."+stream)
+}
 
 // streamSample is the result of the last request about a stream.
 type streamSample struct {
@@ -32,13 +34,16 @@ type streamSample struct {
 	isAbsent bool       // by the last answer, it does not exist or may not be read
 
 	bytes, maxBytes int64
+
+	fault error   // by the last answer of a leader; see inspect
+	found outcome // fails while NATS says that there is no such stream
 }
 
 func (s *Sampler) sampleStream(ctx context.Context, name string) {
 	var copies []api.Copy
 	var err error
 	info := &jetstream.StreamInfo{}
-	if js := s.opts.JetStream; js.Conn().IsConnected() && !s.isDenied(infoSubject(name)) {
+	if js := s.opts.JetStream; js.Conn().IsConnected() && !s.isDenied(s.infoSubject(name)) {
 		var stream jetstream.Stream
 		if stream, err = js.Stream(ctx, name); err == nil {
 			info = stream.CachedInfo()
@@ -47,7 +52,7 @@ func (s *Sampler) sampleStream(ctx context.Context, name string) {
 	}
 	// Some buckets are made on first use. The journal must exist.
 	isAbsent := name != natslog.Name &&
-		(errors.Is(err, jetstream.ErrStreamNotFound) || s.isDenied(infoSubject(name)))
+		(errors.Is(err, jetstream.ErrStreamNotFound) || s.isDenied(s.infoSubject(name)))
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -55,6 +60,14 @@ func (s *Sampler) sampleStream(ctx context.Context, name string) {
 	sample.copies, sample.bytes, sample.maxBytes = copies, int64(info.State.Bytes), info.Config.MaxBytes //nolint:gosec // a size
 	sample.isAbsent = isAbsent || (sample.isAbsent && copies == nil)
 	sample.set(copies != nil || sample.isAbsent)
+	switch {
+	case copies != nil:
+		sample.fault = s.inspect(info)
+		sample.found.set(true)
+	case errors.Is(err, jetstream.ErrStreamNotFound):
+		sample.fault = nil
+		sample.found.set(false)
+	}
 }
 
 // copiesOf returns the copies that the leader of a stream has reported, or nil

@@ -1,0 +1,194 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	natsd "github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+)
+
+// tenant is a NATS server that somebody else runs.
+type tenant struct {
+	*accessTest
+	admin jetstream.JetStream
+	url   string
+}
+
+// newTenant starts a server with a configuration. If that has users, they are admin and journald.
+func newTenant(t *testing.T, config string) *tenant {
+	n := &tenant{accessTest: &accessTest{dir: t.TempDir()}}
+	file := n.write(t, "nats.conf", "max_pending: 64MB\n"+config)
+	_, n.url = natsenv.Server(t, func(o *natsd.Options) {
+		require.NoError(t, o.ProcessConfigFile(file))
+		o.AuthTimeout = 60
+	})
+	conn, err := natsenv.Connect(n.url, nats.UserInfo("admin", "p"))
+	require.NoError(t, err)
+	t.Cleanup(conn.Close)
+	n.admin, err = jetstream.New(conn)
+	require.NoError(t, err)
+	return n
+}
+
+// flag returns the --config of a journald on this server, with further lines after those of nats.
+func (n *tenant) flag(t *testing.T, more string) string {
+	url := strings.Replace(n.url, "//", "//journald:p@", 1)
+	return "--config=" + n.write(t, "journald.yaml", fmt.Sprintf("nats:\n  url: %s\n  maxBytes: 64MiB\n  assumeSync: true\n%s\n", url, more))
+}
+
+func (n *tenant) edit(t *testing.T, name string, change func(*jetstream.StreamConfig)) (undo func()) {
+	s, err := n.admin.Stream(t.Context(), name)
+	require.NoError(t, err)
+	update := func(config jetstream.StreamConfig) {
+		_, err := n.admin.UpdateStream(t.Context(), config)
+		require.NoError(t, err)
+	}
+	config := s.CachedInfo().Config
+	change(&config)
+	update(config)
+	return func() { update(s.CachedInfo().Config) }
+}
+
+func (n *tenant) streams(t *testing.T) (names []string) {
+	for name := range n.admin.StreamNames(t.Context()).Name() {
+		names = append(names, name)
+	}
+	return names
+}
+
+func tenantAccount(limits, permissions string) string {
+	return fmt.Sprintf("accounts {A {jetstream {%s}, users: [{user: admin, password: p}, {user: journald, password: p, permissions {%s}}]}}\n",
+		limits, permissions)
+}
+
+func (s *testServer) awaitCheck(code int, text string) {
+	s.t.Helper()
+	var r result
+	wait.For{Every: time.Second}.Until(s.t, "check says "+text, func() bool {
+		r = s.run("check")
+		return r.code == code && strings.Contains(r.out, text)
+	}, wait.Last(&r), s.log)
+}
+
+func TestTenantIsToldWhatItLacks(t *testing.T) {
+	for setting, config := range map[string]string{
+		"config.jetstream.memoryStore.enabled": "jetstream {max_memory_store: 0}",
+		"raise max_file_store":                 "jetstream {max_file_store: 70MB}", // enough without snapshots
+		"raise max_file of the account":        tenantAccount("max_file: 64MB", ""),
+		"raise max_mem of the account":         tenantAccount("max_mem: 32MB, max_bytes_required: true", ""),
+		"max_streams of the account from 3":    tenantAccount("max_streams: 3", ""),
+		"disk_max_stream_bytes":                tenantAccount("disk_max_stream_bytes: 1MB", ""),
+		"nats.inboxPrefix":                     tenantAccount("", `subscribe: "team.>"`),
+		"$JS.API.STREAM.CREATE.LEADERSHIP":     tenantAccount("", `publish {deny: "$JS.API.STREAM.CREATE.>"}`),
+		"nats.domain":                          "jetstream: false",
+	} {
+		virtual.Run(t, setting, func(t *testing.T) {
+			n := newTenant(t, config)
+			r := call(natsContext(t), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", t.TempDir(), n.flag(t, ""))
+			require.Equal(t, exitUnreachable, r.code, r.err)
+			require.Contains(t, r.err[strings.LastIndex(r.err, "open the journal"):], setting)
+			require.Empty(t, n.streams(t))
+		})
+	}
+}
+
+func TestTenantWithFewRights(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, tenantAccount("max_file: 77MB, max_mem: 2MB, max_streams: 7", `publish {deny: "$JS.API.STREAM.DELETE.>"}`))
+		s := serve(t, n.flag(t, ""))
+		s.confirmLeader("shop/web", "a", "a:80")
+		virtual.Advance(70 * time.Second)
+		s.awaitCheck(checkOK, "1 of 1")
+		require.NotContains(t, fmt.Sprint(n.streams(t)), "TRIAL")
+	})
+}
+
+// The permissions are those in docs/operations/own-nats.md.
+func TestTenantBehindALeafNode(t *testing.T) {
+	t.Parallel()
+	address := testenv.FreeAddresses(t, 1)[0]
+	hub := newTenant(t, fmt.Sprintf("server_name: hub, jetstream {domain: hub}, leafnodes {listen: %q}", address))
+	leaf := newTenant(t, fmt.Sprintf(`jetstream: false, leafnodes {remotes: [{url: "nats://%s"}]}
+		authorization {users: [{user: admin, password: p}, {user: journald, password: p, permissions {
+			publish: ["leadership.>", "journald.>", "$JS.>", "$KV.>", "$O.snapshots.>", "team.>"], subscribe: ["journald.>", "team.>"]}}]}`, address))
+	s := serveSealing(t, 100*time.Millisecond, leaf.flag(t, `  domain: hub
+  inboxPrefix: team
+groups: [{name: g, policy: {election: managed, lease: {duration: 10m, renewEvery: 100ms}}}]`))
+	file, log := agentFile(t, t.TempDir(), managedHooks)
+	s.startAgent(file)
+	awaitLine(t, log, "lead")
+	for _, name := range []string{"KV_leaders", "KV_seals"} {
+		wait.Until(t, name+" is written", func() bool {
+			stream, err := hub.admin.Stream(t.Context(), name)
+			return err == nil && stream.CachedInfo().State.Msgs > 0
+		}, s.log)
+	}
+	s.awaitText("/readyz?verbose", "leases: can be renewed")
+	s.awaitCheck(checkOK, "1 of 1")
+	require.NotContains(t, s.log.String(), "Violation")
+}
+
+func TestEditedStreamIsCritical(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, "")
+		s := serve(t, n.flag(t, ""))
+		for command, change := range map[string]func(*jetstream.StreamConfig){
+			"LEADERSHIP --allow-batch": func(c *jetstream.StreamConfig) { c.AllowAtomicPublish = false },
+			"LEADERSHIP --max-age=0s":  func(c *jetstream.StreamConfig) { c.MaxAge = time.Hour },
+			"KV_alive --max-age=1h":    func(c *jetstream.StreamConfig) { c.MaxAge = time.Minute },
+		} {
+			undo := n.edit(t, strings.Fields(command)[0], change)
+			s.awaitCheck(checkCritical, "Run: nats stream edit "+command)
+			s.await("/readyz")
+			undo()
+			s.awaitCheck(checkOK, "no alerts")
+		}
+	})
+}
+
+func TestUnstoredDecisionsAreCritical(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, "")
+		s := serve(t, n.flag(t, "defaults: {policy: {leaderlessAfter: 5s}}"))
+		s.confirmLeader("shop/web", "a", "a:80")
+		s.must("publish", "revoke", "shop/web", "session=a", "reason=lost")
+		undo := n.edit(t, "LEADERSHIP", func(c *jetstream.StreamConfig) { c.MaxMsgSize = 10 })
+		s.awaitCheck(checkCritical, `can't store its decisions, so failovers wait; NATS answers "message size exceeds`)
+		undo()
+		s.awaitCheck(checkCritical, "CRITICAL - NoLeader")
+	})
+}
+
+func TestParkedRecordWarnsForADay(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, "")
+		s := serve(t, n.flag(t, ""))
+		for form, text := range map[string]string{
+			"binary mode": `{"candidate":"a","session":"s"}`,
+			"short form":  `{"kind":"grant","group":"shop"}`,
+			"data_base64": `{"specversion":"1.0","type":"leadership.grant.v1","data_base64":"e30="}`,
+		} {
+			_, err := n.admin.Publish(t.Context(), "leadership.shop.web.grant", []byte(text))
+			require.NoError(t, err)
+			s.awaitCheck(checkWarning, form)
+			require.Contains(t, s.must("get", "events", "shop/web", "-o", "wide"), form)
+		}
+		s.awaitCheck(checkWarning, "lasts until 2027-01-02")
+		s.end(errTerminated)
+
+		virtual.Advance(24 * time.Hour)
+		s = serve(t, n.flag(t, ""))
+		s.awaitText("/readyz?verbose", "[+] records: 3 can't be read")
+		s.awaitCheck(checkOK, "no alerts")
+	})
+}
