@@ -22,8 +22,16 @@ abstract class BackgroundThread extends Thread {
   /** Runs until the reporter is closed. */
   abstract void loop() throws InterruptedException;
 
-  /** Applies a standing, and logs if another process has taken the name. */
+  /** Applies a standing, and logs what keeps the candidate from taking part. */
   final void update(Standing standing) {
+    if (standing.managed) {
+      options.log.warnOnce(
+          "journald elects in the group "
+              + options.group
+              + ", so this reporter stays out of it; choose another group,"
+              + " or set election: external in its policy",
+          null);
+    }
     if (state.update(standing)) {
       options.log.warn(
           "another process reports to journald as "

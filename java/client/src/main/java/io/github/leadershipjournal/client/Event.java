@@ -50,6 +50,11 @@ final class Event {
     return this;
   }
 
+  /** Returns a member of the data; empty if it is missing. */
+  String text(String name) {
+    return Json.text(data, name);
+  }
+
   /** Adds free text: control characters are replaced, and long text is cut. */
   Event withText(String name, String text) {
     StringBuilder out = new StringBuilder();

@@ -16,6 +16,7 @@ final class EventSender extends BackgroundThread {
 
   private final HttpClient http;
   private final OutageLog outages;
+  private final Predecessors predecessors;
 
   /**
    * The most events in a request. It is halved while journald refuses a batch
@@ -27,6 +28,7 @@ final class EventSender extends BackgroundThread {
     super("events", options, state);
     this.http = http;
     this.outages = outages;
+    this.predecessors = new Predecessors(options, state, http);
   }
 
   @Override
@@ -34,7 +36,13 @@ final class EventSender extends BackgroundThread {
     Backoff backoff = new Backoff(http.servers());
     for (List<Event> batch = state.nextBatch(); batch != null; batch = state.nextBatch()) {
       try {
-        send(batch.subList(0, Math.min(batch.size(), limit)));
+        if (!batch.get(0).kind.equals("join") || mayJoin()) {
+          send(batch.subList(0, Math.min(batch.size(), limit)));
+        } else if (state.isClosing()) {
+          return;
+        } else {
+          state.sleepUnlessClosing(state.heartbeatMillis());
+        }
         backoff.succeeded();
         if (outages.succeeded(OutageLog.Requests.EVENTS)) {
           state.reconnected();
@@ -49,16 +57,36 @@ final class EventSender extends BackgroundThread {
     }
   }
 
+  /**
+   * Returns false in a managed group. A join would replace a process of the same
+   * name there, and journald would elect a host that can't be told to lead.
+   */
+  private boolean mayJoin() throws IOException {
+    String path = HttpClient.path("v1", "groups", options.group, "candidates", options.candidate);
+    try {
+      Standing standing = new Standing(http.get(path, timeout()));
+      update(standing);
+      return !standing.managed;
+    } catch (HttpException e) {
+      if (e.isServerError()) {
+        throw e;
+      }
+      return true; // the answer to the join says what is wrong, if anything is
+    }
+  }
+
+  private int timeout() {
+    return state.isClosing() ? Reporter.CLOSE_TIMEOUT_MILLIS / http.servers() : TIMEOUT_MILLIS;
+  }
+
   private void send(List<Event> batch) throws IOException {
     List<Object> body = new ArrayList<>();
     for (Event event : batch) {
       body.add(event.json);
     }
     String path = "/v1/events?wait=applied&timeout=5s";
-    int timeout =
-        state.isClosing() ? Reporter.CLOSE_TIMEOUT_MILLIS / http.servers() : TIMEOUT_MILLIS;
     try {
-      Object acks = http.send("POST", path, Json.write(body), timeout);
+      Object acks = http.send("POST", path, Json.write(body), timeout());
       acknowledge(batch, Json.list(acks));
       limit = Math.min(2 * limit, MAX_EVENTS);
     } catch (HttpException e) {
@@ -80,6 +108,12 @@ final class EventSender extends BackgroundThread {
       sequence = Math.max(sequence, Json.number(ack, "sequence"));
       if (Json.text(ack, "verdict").equals("invalid")) {
         warnOnce("journald ignores the " + batch.get(i) + ": " + Json.text(ack, "reason"));
+      }
+      if (ack.containsKey("warning")) {
+        warnOnce("journald warns of the " + batch.get(i) + ": " + Json.text(ack, "warning"));
+      }
+      if (Json.text(ack, "verdict").equals("applied")) {
+        predecessors.applied(batch.get(i), Json.number(ack, "sequence"));
       }
       String session = Json.text(ack, "verdict").equals("stale") ? state.stale(batch.get(i)) : null;
       if (session != null) {

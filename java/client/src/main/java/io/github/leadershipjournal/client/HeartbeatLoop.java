@@ -30,6 +30,10 @@ final class HeartbeatLoop extends BackgroundThread {
   void loop() throws InterruptedException {
     Backoff backoff = new Backoff(http.servers());
     while (state.isActive()) {
+      if (state.staysOut()) {
+        state.sleep(state.heartbeatMillis()); // the key may be that of a managed candidate
+        continue;
+      }
       try {
         boolean renewed = renew();
         backoff.succeeded();

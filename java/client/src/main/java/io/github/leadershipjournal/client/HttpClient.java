@@ -79,14 +79,21 @@ final class HttpClient {
         timeoutMillis,
         connection -> {
           connection.setRequestMethod(method);
-          connection.setRequestProperty("Content-Type", "application/json");
-          connection.setDoOutput(true);
-          try (OutputStream out = connection.getOutputStream()) {
-            out.write(body.getBytes(StandardCharsets.UTF_8));
+          if (body != null) {
+            connection.setRequestProperty("Content-Type", "application/json");
+            connection.setDoOutput(true);
+            try (OutputStream out = connection.getOutputStream()) {
+              out.write(body.getBytes(StandardCharsets.UTF_8));
+            }
           }
           checkStatus(connection, deadline);
           return Json.read(read(connection.getInputStream(), deadline));
         });
+  }
+
+  /** Reads an object. */
+  Map<String, Object> get(String path, int timeoutMillis) throws IOException {
+    return Json.object(send("GET", path, null, timeoutMillis));
   }
 
   /**

@@ -23,6 +23,9 @@ import java.util.function.LongSupplier;
  * as a confirmation from another thread, does not open it again. The reporter
  * remembers the last 10,000 ended sessions.
  *
+ * <p>In a group where journald elects, the reporter logs a warning and stays out
+ * until the group's election is external.
+ *
  * <p>Once it is started, no method throws. A report that journald can't take, such as one without a
  * session, is logged once and dropped; it affects no other. A reason, error or
  * delay may be null.
@@ -82,6 +85,17 @@ public final class Reporter implements AutoCloseable {
    *     guarantees its end without knowing it; null or empty if there was none
    */
   public void granted(String component, String session, String follows) {
+    granted(component, session, follows, null);
+  }
+
+  /**
+   * Reports an election with the lock's revision. Prefer this method, since
+   * without a revision a late report may displace the next leader for a while.
+   *
+   * @param follows see {@link #granted(String, String, String)}
+   * @param lock null if the elector has no revision
+   */
+  public void granted(String component, String session, String follows, LockRevision lock) {
     if (!isTerm("granted", component, session)) {
       return;
     }
@@ -89,7 +103,17 @@ public final class Reporter implements AutoCloseable {
         !orEmpty(follows).isEmpty()
             && !follows.equals(session)
             && isUsable("granted", Names.problem("follows", follows, null));
-    reportUnlessEnded("granted", () -> state.granted(component, session, isNamed ? follows : ""));
+    reportUnlessEnded(
+        "granted",
+        () -> state.granted(component, session, isNamed ? follows : "", usableOrNull(lock)));
+  }
+
+  private LockRevision usableOrNull(LockRevision lock) {
+    if (lock == null || lock.problem() == null) {
+      return lock;
+    }
+    log.warnOnce("a grant is reported to journald without its lock: " + lock.problem(), null);
+    return null;
   }
 
   /**

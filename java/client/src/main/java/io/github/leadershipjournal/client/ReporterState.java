@@ -56,16 +56,18 @@ final class ReporterState {
     final String session;
     String reported; // its session in the journal
     String follows; // empty if the host has not said
+    LockRevision lock; // null if the host has not said
     String address = ""; // as confirmed
     long yieldSequence; // of the last order delivered; 0: none
     long missingSince = -1; // when journald began to lack it; -1: it doesn't
     int repetitions; // of its grant, because journald lacked it
     Event repeated; // the newest of them
 
-    Term(String session, String follows) {
+    Term(String session, String follows, LockRevision lock) {
       this.session = session;
       this.reported = session;
       this.follows = follows;
+      this.lock = lock;
     }
   }
 
@@ -96,6 +98,8 @@ final class ReporterState {
   private boolean maybeReplaced; // a heartbeat says so, and the stream does not yet
   private long forbiddenSince = -1; // when journald began to refuse the terms; -1: it doesn't
   private long renewEvery = 5_000;
+  private boolean managed; // journald elects in the group
+  private boolean leaving; // for that reason, since the last join
   private boolean replaced;
   private boolean closing;
   private boolean closed;
@@ -110,7 +114,7 @@ final class ReporterState {
   // Reports of the host
 
   synchronized void granted(String component, String session) {
-    granted(component, session, "");
+    granted(component, session, "", null);
   }
 
   /**
@@ -119,12 +123,18 @@ final class ReporterState {
    *
    * @return false if the session has ended
    */
-  synchronized boolean granted(String component, String session, String follows) {
+  synchronized boolean granted(
+      String component, String session, String follows, LockRevision lock) {
     if (endedSessions.contains(component, session)
         && terms.values().stream().anyMatch(term -> term.session.equals(session))) {
       endedSessions.remove(component, session, End.COMPONENT_GONE);
     }
-    return open(component, session, follows) != null;
+    Term term = open(component, session, follows, lock);
+    if (term != null && term.lock == null && lock != null) { // its confirmation came first
+      term.lock = lock;
+      report(component, term);
+    }
+    return term != null;
   }
 
   /**
@@ -132,7 +142,7 @@ final class ReporterState {
    * null if the host has ended it. journald's refusal would not be enough,
    * because {@link #stale} gets around that for every term that is held.
    */
-  private Term open(String component, String session, String follows) {
+  private Term open(String component, String session, String follows, LockRevision lock) {
     if (endedSessions.contains(component, session)) {
       return null;
     }
@@ -147,7 +157,7 @@ final class ReporterState {
       }
       endedSessions.add(component, held.session, End.LOST);
     }
-    Term term = new Term(session, follows);
+    Term term = new Term(session, follows, lock);
     terms.put(component, term);
     holdDowns.cancel(component);
     enqueue(grantEvent(component, term));
@@ -160,7 +170,7 @@ final class ReporterState {
 
   /** Returns false if the session has ended. */
   synchronized boolean confirmed(String component, String session, String address) {
-    Term term = open(component, session, "");
+    Term term = open(component, session, "", null);
     if (term != null && !term.address.equals(address)) {
       term.address = address;
       enqueue(confirmEvent(component, term));
@@ -169,7 +179,7 @@ final class ReporterState {
   }
 
   synchronized void retrying(String component, String session, String error, long afterMillis) {
-    Term term = open(component, session, "");
+    Term term = open(component, session, "", null);
     if (term == null) {
       return;
     }
@@ -244,11 +254,7 @@ final class ReporterState {
     for (String component : new ArrayList<>(terms.keySet())) {
       revoked(component, terms.get(component).session, "shutdown");
     }
-    enqueue(
-        newEvent("leave", "")
-            .with("candidate", options.candidate)
-            .with("incarnation", incarnation)
-            .with("reason", "shutdown"));
+    enqueue(leaveEvent("shutdown"));
     closing = true;
     notifyAll();
   }
@@ -274,7 +280,8 @@ final class ReporterState {
     return newEvent("grant", component)
         .with("candidate", options.candidate)
         .with("session", term.reported)
-        .with("follows", term.follows);
+        .with("follows", term.follows)
+        .with("lock", term.lock == null ? "" : term.lock.json());
   }
 
   private Event confirmEvent(String component, Term term) {
@@ -289,6 +296,13 @@ final class ReporterState {
     return newEvent("revoke", component)
         .with("session", session)
         .withText("reason", reason.isEmpty() ? "lost" : reason);
+  }
+
+  private Event leaveEvent(String reason) {
+    return newEvent("leave", "")
+        .with("candidate", options.candidate)
+        .with("incarnation", incarnation)
+        .with("reason", reason);
   }
 
   private Event joinEvent() {
@@ -345,6 +359,7 @@ final class ReporterState {
     ackSequence = Math.max(ackSequence, sequence);
     if (batch.contains(join)) {
       mustJoin = false;
+      leaving = false;
       joinSequence = sequence;
       join = null;
     }
@@ -396,6 +411,19 @@ final class ReporterState {
     term.follows = "";
     report(event.component, term);
     return term.reported;
+  }
+
+  /**
+   * Revokes what is left of the session that a grant has ended. The grant is
+   * repeated with the name of that session, which gives the right to do so.
+   */
+  synchronized void endPredecessor(Event grant, String session, List<String> components) {
+    Term term = terms.get(grant.component);
+    if (term != null && term.reported.equals(grant.text("session")) && !components.isEmpty()) {
+      term.follows = session;
+      enqueue(grantEvent(grant.component, term));
+      components.forEach(component -> enqueue(revokeEvent(component, session, "expired")));
+    }
   }
 
   /** Records the end of an outage. */
@@ -467,6 +495,7 @@ final class ReporterState {
     if (replaced || !isCurrent(standing)) {
       return false;
     }
+    managed = standing.managed;
     renewEvery = Math.max(Math.min(standing.renewEvery, standing.staleAfter / 3), 50);
     healthFilter.setSuccessThreshold(standing.successThreshold);
     holdDowns.update(standing, clock.getAsLong());
@@ -537,6 +566,7 @@ final class ReporterState {
    */
   private void reconcile(Standing standing) {
     boolean upToDate = queue.isEmpty() && standing.sequence >= ackSequence;
+    boolean mayCorrect = upToDate && !managed;
     Map<String, Term> missing = new TreeMap<>(terms);
     for (Standing.Term open : standing.terms) {
       Term term = terms.get(open.component);
@@ -547,12 +577,18 @@ final class ReporterState {
           term.yieldSequence = open.yieldSequence;
           yields.add(new Yield(open.component, term.session, open.reason, open.successor));
         }
-      } else if (upToDate && !open.session.equals(orphans.put(open.component, open.session))) {
+      } else if (mayCorrect && !open.session.equals(orphans.put(open.component, open.session))) {
         enqueue(revokeEvent(open.component, open.session, "lost"));
       }
     }
-    if (upToDate) {
+    if (mayCorrect) {
       missing.forEach(this::repeatWhenDue);
+    }
+    // A leave releases all terms of a managed group, so it waits for those that still work.
+    boolean works = missing.size() < terms.size();
+    if (managed && standing.joined && !works && !leaving) {
+      leaving = true;
+      enqueue(leaveEvent("the group is managed"));
     }
   }
 
@@ -658,6 +694,11 @@ final class ReporterState {
    */
   synchronized boolean isActive() {
     return !closing && !closed && !replaced;
+  }
+
+  /** Returns whether the candidate waits for the group's election to be external. */
+  synchronized boolean staysOut() {
+    return managed && mustJoin;
   }
 
   synchronized boolean isClosing() {

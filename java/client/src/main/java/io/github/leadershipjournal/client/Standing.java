@@ -64,6 +64,7 @@ final class Standing {
   final Map<String, String> standBack = new TreeMap<>();
 
   // The group's policy; times in milliseconds.
+  final boolean managed;
   final int successThreshold;
   final long holdDown;
   final long staleAfter;
@@ -87,6 +88,7 @@ final class Standing {
     }
     Map<String, Object> policy = Json.object(s.get("policy"));
     Map<String, Object> health = Json.object(policy.get("health"));
+    managed = Json.text(policy, "election").equals("managed");
     successThreshold = (int) Json.number(health, "successThreshold");
     holdDown = parseMillis(Json.text(health, "holdDown"));
     staleAfter = parseMillis(Json.text(health, "staleAfter"));

@@ -18,6 +18,11 @@ import java.util.function.Function;
 
 /** A server on this machine that accepts events and heartbeats like journald. */
 final class FakeServer implements AutoCloseable {
+  /** Also the answer to a heartbeat. */
+  private static final String STANDING =
+      "{\"revision\":1,\"policy\":{\"lease\":{\"renewEvery\":\"5s\"},"
+          + "\"health\":{\"successThreshold\":1,\"holdDown\":\"1m\",\"staleAfter\":\"90s\"}}}";
+
   /** The kinds of the events accepted so far, such as {@code grant}. */
   final List<String> accepted = Collections.synchronizedList(new ArrayList<>());
 
@@ -31,7 +36,7 @@ final class FakeServer implements AutoCloseable {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(threads);
     server.createContext("/v1/events", this::store);
-    server.createContext("/v1/groups", exchange -> answer(exchange, 200, "{\"revision\":1}"));
+    server.createContext("/v1/groups", exchange -> answer(exchange, 200, STANDING));
     server.start();
   }
 

@@ -151,9 +151,18 @@ final class ReporterStateTest {
   }
 
   @Test
+  void keepsALockThatComesAfterTheConfirmation() throws Exception {
+    state.confirmed("rest", "S1", "a");
+    assertEquals(2, sent().size());
+    state.granted("rest", "S1", "", LockRevision.of("zk", Long.MAX_VALUE));
+    String grant = Json.write(state.nextBatch().get(0).json);
+    assertTrue(grant.contains("{\"kind\":\"zk\",\"revision\":9223372036854775807}"), grant);
+  }
+
+  @Test
   void followsAPredecessor() throws Exception {
-    state.granted("rest", "S2", "S1");
-    state.granted("web", "S2", Reporter.UNKNOWN_SESSION);
+    state.granted("rest", "S2", "S1", null);
+    state.granted("web", "S2", Reporter.UNKNOWN_SESSION, null);
     assertEquals("S1", Json.object(state.nextBatch().get(0).json.get("data")).get("follows"));
     assertEquals(Arrays.asList("grant of rest", "revoke of rest", "grant of web"), sent());
   }
@@ -311,7 +320,7 @@ final class ReporterStateTest {
     state.confirmed("rest", "S1", "late");
     state.retrying("rest", "S1", "timeout", 5);
     state.ready("rest", "S1", true, "");
-    state.granted("rest", "S1", Reporter.UNKNOWN_SESSION);
+    state.granted("rest", "S1", Reporter.UNKNOWN_SESSION, null);
     stand(sequence, openTerms, "");
     now += 60_000;
     stand(sequence, openTerms, "");
@@ -347,7 +356,7 @@ final class ReporterStateTest {
 
   @Test
   void aFollowedSessionStaysEnded() throws Exception {
-    state.granted("rest", "S2", "S1");
+    state.granted("rest", "S2", "S1", null);
     assertStaysEnded(term("rest", "S2", 0));
   }
 

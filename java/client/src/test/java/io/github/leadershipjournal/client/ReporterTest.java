@@ -89,6 +89,18 @@ final class ReporterTest {
   }
 
   @Test
+  void anUnusableLockIsLoggedAndCostsNoGrant() {
+    try (Reporter reporter = Reporter.start(options().build(), NO_ORDERS)) {
+      reporter.granted("web", "S1", null, LockRevision.of("zk", 0));
+      reporter.granted("web", "S2", null, LockRevision.of(null, 1));
+    }
+    assertEquals(2, Collections.frequency(server.accepted, "grant"));
+    String prefix = "a grant is reported to journald without its lock: its ";
+    assertEquals(
+        Arrays.asList(prefix + "revision is not positive", prefix + "kind is null"), log.messages);
+  }
+
+  @Test
   void closeRetries() throws Exception {
     Reporter reporter = Reporter.start(options().build(), NO_ORDERS);
     reporter.granted("web", "S1");
