@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.druid;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -181,7 +182,7 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
     @Override
     public void becomeLeader() {
       session = UUID.randomUUID().toString();
-      began(session);
+      began(session, null);
       try {
         druid.becomeLeader();
       } catch (RuntimeException e) {
@@ -251,10 +252,10 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
   }
 
   @Override
-  public void began(String session) {
+  public void began(String session, LockRevision lock) {
     wonIn = latch.sessionCount();
     term.incrementAndGet();
-    node.reports.granted(role, session);
+    node.reports.granted(role, session, lock);
     node.log.info(role + ": leads, in session " + session);
   }
 

@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.druid;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -66,6 +67,11 @@ final class Latch {
      */
     String term() {
       return "0x" + Long.toHexString(session) + "-" + created;
+    }
+
+    /** Places lead in the order of their creation, also if the latch was deleted between them. */
+    LockRevision revision() {
+      return LockRevision.of("zk", created);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.druid;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -50,7 +51,8 @@ final class Place implements DruidLeaderSelector.Listener {
 
   /** Hears of the terms that begin and end in this place. No call may block. */
   interface Terms {
-    void began(String session);
+    /** The lock is null if the place in the latch is not known. */
+    void began(String session, LockRevision lock);
 
     /** Druid's becomeLeader has returned. */
     void leads(String session);
@@ -167,7 +169,7 @@ final class Place implements DruidLeaderSelector.Listener {
     session = repeats == 0 ? name : name + "." + repeats;
     starter = Thread.currentThread();
     startedAt = System.nanoTime();
-    terms.began(session); // before anybody is told that this node leads
+    terms.began(session, place.get().revision()); // before anybody is told that this node leads
     state = State.STARTING;
     return true;
   }

@@ -1,5 +1,6 @@
 package io.github.leadershipjournal.druid;
 
+import io.github.leadershipjournal.client.LockRevision;
 import io.github.leadershipjournal.client.Options;
 import io.github.leadershipjournal.client.Orders;
 import io.github.leadershipjournal.client.Reporter;
@@ -60,9 +61,9 @@ final class Reports implements Orders, AutoCloseable {
    * Reports a term. Its place is the first in the latch, so every earlier term
    * is over, also one whose node was killed before it could say so.
    */
-  void granted(String role, String session) {
+  void granted(String role, String session, LockRevision lock) {
     if (reporter != null) {
-      reporter.granted(role, session, Reporter.UNKNOWN_SESSION);
+      reporter.granted(role, session, Reporter.UNKNOWN_SESSION, lock);
     }
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -46,7 +47,8 @@ class PlaceTest {
     assertTrue(place.leads());
     assertTrue(place.leave("full"));
     assertEquals(
-        List.of("began 0x7-42", "become", "leads", "ended full", "stop", "unregister"), done);
+        List.of("began 0x7-42 at zk 42", "become", "leads", "ended full", "stop", "unregister"),
+        done);
     assertEquals(Place.State.LEFT, place.state());
   }
 
@@ -60,7 +62,8 @@ class PlaceTest {
     assertEquals(Place.State.FAILED, place.state());
     assertEquals("no metadata", place.failure().getMessage());
     assertTrue(place.leave("failed"));
-    assertEquals(List.of("began 0x7-42", "become", "ended failed", "stop", "unregister"), done);
+    assertEquals(
+        List.of("began 0x7-42 at zk 42", "become", "ended failed", "stop", "unregister"), done);
   }
 
   @Test
@@ -99,7 +102,8 @@ class PlaceTest {
     begun.await();
     assertTrue(place.leave("too slow"));
     assertTrue(done.remove("ended too slow"), "the report does not wait for the interrupt");
-    assertEquals(List.of("began 0x7-42", "become", "interrupted", "stop", "unregister"), done);
+    assertEquals(
+        List.of("began 0x7-42 at zk 42", "become", "interrupted", "stop", "unregister"), done);
   }
 
   @Test
@@ -107,7 +111,7 @@ class PlaceTest {
     place.becomeLeader();
     place.stopBeingLeader();
     assertEquals(Place.State.WAITING, place.state());
-    assertEquals(List.of("began 0x7-42", "become", "leads", "ended lost", "stop"), done);
+    assertEquals(List.of("began 0x7-42 at zk 42", "become", "leads", "ended lost", "stop"), done);
     place.becomeLeader();
     assertTrue(place.leads());
     assertEquals("0x7-42.1", place.session(), "its first session has ended");
@@ -125,7 +129,8 @@ class PlaceTest {
         };
     place.becomeLeader();
     closer.join();
-    assertEquals(List.of("began 0x7-42", "become", "leads", "unregister", "ended shutdown"), done);
+    assertEquals(
+        List.of("began 0x7-42 at zk 42", "become", "leads", "unregister", "ended shutdown"), done);
   }
 
   @Test
@@ -152,8 +157,8 @@ class PlaceTest {
 
   private final class Terms implements Place.Terms {
     @Override
-    public void began(String session) {
-      done.add("began " + session);
+    public void began(String session, LockRevision lock) {
+      done.add("began " + session + " at " + lock);
     }
 
     @Override
