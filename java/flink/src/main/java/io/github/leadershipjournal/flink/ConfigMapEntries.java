@@ -1,9 +1,11 @@
 package io.github.leadershipjournal.flink;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -33,6 +35,8 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
   private final ExecutorService executor =
       Executors.newSingleThreadExecutor(Daemons.named("journald-flink-entries"));
   private final KubernetesConfigMapSharedWatcher watcher;
+  private final FlinkKubeClient client;
+  private final String configMap;
   private final String identity;
   private final boolean isApplication;
   private final Runnable released;
@@ -52,6 +56,8 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
       String identity,
       boolean isApplication,
       Runnable released) {
+    this.client = client;
+    this.configMap = configMap;
     this.isApplication = isApplication;
     this.identity = identity;
     this.released = released;
@@ -62,6 +68,15 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
   @Override
   public Map<String, UUID> sessions() {
     return sessions;
+  }
+
+  /** Any version with this holder lies between those of its predecessor and its successor. */
+  @Override
+  public Optional<LockRevision> readLock() {
+    return client
+        .getConfigMap(configMap)
+        .filter(map -> holderOf(map).equals(identity))
+        .map(map -> LockRevision.of("k8s/configmap", Long.parseLong(map.getResourceVersion())));
   }
 
   @Override
@@ -84,11 +99,15 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
    * A lock that is released has an empty holder or none, by the version of
    * Flink's client.
    */
-  private void hold(KubernetesConfigMap map) {
+  private static String holderOf(KubernetesConfigMap map) {
     String record = map.getAnnotations().get(KubernetesLeaderElector.LEADER_ANNOTATION_KEY);
     Matcher held = HOLDER.matcher(record == null ? "" : record);
+    return held.find() ? held.group(1) : "";
+  }
+
+  private void hold(KubernetesConfigMap map) {
     String last = holder;
-    holder = held.find() ? held.group(1) : "";
+    holder = holderOf(map);
     if (!holder.isEmpty() || last.isEmpty() || last.equals(identity)) {
       return;
     }

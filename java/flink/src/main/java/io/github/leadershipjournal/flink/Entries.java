@@ -1,7 +1,9 @@
 package io.github.leadershipjournal.flink;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -17,6 +19,12 @@ interface Entries extends AutoCloseable {
    */
   Map<String, UUID> sessions();
 
+  /**
+   * Reads the lock from the backend, since a watch may still show an earlier
+   * term. Returns nothing if this process does not hold it.
+   */
+  Optional<LockRevision> readLock() throws Exception;
+
   @Override
   void close();
 
@@ -26,6 +34,11 @@ interface Entries extends AutoCloseable {
         @Override
         public Map<String, UUID> sessions() {
           return Collections.emptyMap();
+        }
+
+        @Override
+        public Optional<LockRevision> readLock() {
+          throw new IllegalStateException("the backend can't be followed");
         }
 
         @Override

@@ -16,10 +16,12 @@ final class Reports implements Terms {
   private final Reporter reporter;
   private final Entries entries;
   private final StorageCheck check;
+  private final LockReader reader;
 
-  // Guarded by this.
+  // Guarded by this. The sessions don't change while reports wait in the reader.
   private boolean leads;
   private String session; // the newest of the process; null before its first
+  private String unreported; // the newest that has ended before its lock was read
   private String predecessor; // the session that it follows
   private final Set<String> led = new HashSet<>(); // components of the session
 
@@ -28,6 +30,7 @@ final class Reports implements Terms {
     this.reporter = reporter;
     this.entries = entries;
     this.check = check;
+    this.reader = new LockReader(entries);
   }
 
   /**
@@ -39,19 +42,21 @@ final class Reports implements Terms {
     // The REST endpoint confirms first, so its entry has the newest session.
     Map<String, UUID> shown = entries.sessions();
     UUID former = shown.get("restserver");
-    predecessor = former == null ? Reporter.UNKNOWN_SESSION : former.toString();
+    boolean isUnknown = former == null || former.toString().equals(unreported);
+    predecessor = isUnknown ? Reporter.UNKNOWN_SESSION : former.toString();
     if (predecessor.equals(session)) {
       predecessor = ""; // the process has ended its own terms
     }
     leads = true;
     session = id.toString();
+    reader.begin(session);
     Components.PERMANENT.forEach(this::publishing);
 
     // A job gets its grant when it has recovered, which may be never.
     shown.forEach(
         (component, s) -> {
           if (Components.isJob(component) && s.toString().equals(predecessor)) {
-            reporter.revoked(component, predecessor, "expired");
+            reader.report(lock -> reporter.revoked(component, predecessor, "expired"));
           }
         });
   }
@@ -60,7 +65,7 @@ final class Reports implements Terms {
   public synchronized void publishing(String id) {
     String component = Components.name(id);
     if (leads && led.add(component)) {
-      reporter.granted(component, session, predecessor);
+      reader.report(lock -> reporter.granted(component, session, predecessor, lock));
     }
   }
 
@@ -74,7 +79,7 @@ final class Reports implements Terms {
     if (led.contains(component)
         && !information.isEmpty()
         && information.getLeaderSessionID().toString().equals(session)) {
-      reporter.confirmed(component, session, information.getLeaderAddress());
+      reader.report(lock -> reporter.confirmed(component, session, information.getLeaderAddress()));
     }
   }
 
@@ -82,7 +87,7 @@ final class Reports implements Terms {
   public synchronized void retrying(String id, String error, Duration after) {
     String component = Components.name(id);
     if (led.contains(component)) {
-      reporter.retrying(component, session, error, after);
+      reader.report(lock -> reporter.retrying(component, session, error, after));
     }
   }
 
@@ -97,15 +102,19 @@ final class Reports implements Terms {
       return;
     }
     if (Components.isJob(component)) {
-      reporter.ended(component, session, "ended");
+      reader.report(lock -> reporter.ended(component, session, "ended"));
     } else {
-      reporter.revoked(component, session, "shutdown");
+      reader.report(lock -> reporter.revoked(component, session, "shutdown"));
     }
   }
 
   @Override
   public synchronized void revoked(String reason) {
-    led.forEach(component -> reporter.revoked(component, session, reason));
+    if (reader.end()) {
+      led.forEach(component -> reporter.revoked(component, session, reason));
+    } else {
+      unreported = session;
+    }
     led.clear();
     leads = false;
   }
@@ -113,6 +122,7 @@ final class Reports implements Terms {
   @Override
   public void close(boolean finished) {
     check.close();
+    reader.close();
     if (finished) {
       endElections();
     }

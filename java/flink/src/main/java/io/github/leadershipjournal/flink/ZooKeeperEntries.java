@@ -1,8 +1,11 @@
 package io.github.leadershipjournal.flink;
 
+import io.github.leadershipjournal.client.LockRevision;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -14,6 +17,7 @@ import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cac
 import org.apache.flink.shaded.curator5.org.apache.curator.framework.recipes.cache.TreeCacheEvent;
 import org.apache.flink.shaded.zookeeper3.org.apache.zookeeper.WatchedEvent;
 import org.apache.flink.shaded.zookeeper3.org.apache.zookeeper.Watcher;
+import org.apache.flink.shaded.zookeeper3.org.apache.zookeeper.data.Stat;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +29,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("deprecation") // the successor of TreeCache needs a server of 3.6
 final class ZooKeeperEntries implements Entries {
   private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperEntries.class);
+  private static final String LATCH = "/latch";
 
   private final CuratorFramework client;
   private final Consumer<Boolean> ended;
@@ -64,6 +69,19 @@ final class ZooKeeperEntries implements Entries {
   @Override
   public Map<String, UUID> sessions() {
     return new HashMap<>(sessions);
+  }
+
+  /** The node with the lowest number leads. Unlike that number, its czxid never begins anew. */
+  @Override
+  public Optional<LockRevision> readLock() throws Exception {
+    Optional<String> first =
+        client.getChildren().forPath(LATCH).stream()
+            .min(Comparator.comparing(node -> node.substring(node.lastIndexOf('-') + 1)));
+    Stat stat = first.isPresent() ? client.checkExists().forPath(LATCH + "/" + first.get()) : null;
+    long own = client.getZookeeperClient().getZooKeeper().getSessionId();
+    return Optional.ofNullable(stat)
+        .filter(node -> node.getEphemeralOwner() == own)
+        .map(node -> LockRevision.of("zk", node.getCzxid()));
   }
 
   private void written(ChildData node) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.github.leadershipjournal.client.LockRevision;
 import io.github.leadershipjournal.client.Options;
 import io.github.leadershipjournal.client.Orders;
 import io.github.leadershipjournal.client.Reporter;
@@ -22,6 +23,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -125,6 +128,43 @@ final class ReportsTest {
     }
     assertTold("revoke job-1 1");
     assertTrue(received.toString().contains("\"follows\":\"" + DEAD), received.toString());
+  }
+
+  @Test
+  void reportsWaitForTheRevisionAndFlinkDoesNot() throws Exception {
+    CompletableFuture<LockRevision> read = new CompletableFuture<>();
+    entries.lock = read::get;
+    reports.granted(FIRST);
+    reports.shown("dispatcher", LeaderInformation.known(FIRST, "pekko.tcp://jm/1"));
+    read.complete(LockRevision.of("zk", 41));
+    reports.publishing("job-1");
+    assertTold("grant restserver 2", "grant resourcemanager 2", "grant dispatcher 2");
+    assertTold("confirm dispatcher 2", "grant job-1 2");
+    assertEquals(4, received.toString().split("\"revision\":41", -1).length - 1);
+  }
+
+  @Test
+  void aTermWhoseLockIsAlreadyLostIsNotReported() throws Exception {
+    CountDownLatch reads = new CountDownLatch(2);
+    entries.lock =
+        () -> {
+          reads.countDown();
+          return null;
+        };
+    reports.granted(FIRST);
+    assertTrue(reads.await(20, TimeUnit.SECONDS));
+    reports.revoked("lost");
+    entries.lock = () -> LockRevision.of("zk", 42);
+    lead(SECOND);
+  }
+
+  @Test
+  void aTermWhoseLockCannotBeReadIsReported() throws Exception {
+    entries.lock =
+        () -> {
+          throw new IOException("HTTP 429");
+        };
+    lead(FIRST);
   }
 
   @Test
