@@ -3,10 +3,12 @@ package report
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +23,7 @@ type ack struct {
 	Sequence uint64 `json:"sequence"`
 	Verdict  string `json:"verdict"`
 	Reason   string `json:"reason"`
+	Warning  string `json:"warning"`
 }
 
 func newID() string { return string(uuid.NewUUID()) }
@@ -59,13 +62,29 @@ func (m *member) sendFor(ctx context.Context, i int, events []object) (ack, erro
 	return acks[i], nil
 }
 
+var errNotExternal = errors.New("a Lease needs election: external")
+
+// leaveManagedGroup takes a join back if the group has become managed since. A
+// leave releases all terms there, so it waits for the end of those that still work.
+func (m *member) leaveManagedGroup(ctx context.Context) error {
+	isWorking := func(r *Reporter) bool { return r.known.granted != 0 && r.known.isShown && r.config.IsHeld() }
+	if m.known.joined == 0 || m.policy.Election == external || slices.ContainsFunc(m.reporters, isWorking) {
+		return nil
+	}
+	_, err := m.send(ctx, m.reporters[0].event("leave", time.Now(), object{"reason": "the group is managed"}))
+	if err == nil {
+		m.known.joined = 0
+	}
+	return err
+}
+
 func (m *member) join(ctx context.Context) error {
 	var s standing
 	if err := m.client.call(ctx, http.MethodGet, m.path(), nil, &s); err != nil {
 		return err
 	}
 	if m.setPolicy(s.Policy); s.Policy.Election != external { // journald would name a leader that does not lead
-		return fmt.Errorf("the group %s has election: %s, and a Lease needs %s", m.config.Group, s.Policy.Election, external)
+		return fmt.Errorf("the group %s has election: %s, and %w", m.config.Group, s.Policy.Election, errNotExternal)
 	}
 	m.chooseName(ctx, &s)
 	var components []string
@@ -86,6 +105,9 @@ func (r *Reporter) grant(ctx context.Context) error {
 	answer, err := r.sendTerm(ctx)
 	if err == nil && answer.Verdict != "applied" && answer.Verdict != "duplicate" {
 		r.config.Logger.Error(nil, "journald does not accept the term", "verdict", answer.Verdict, "reason", answer.Reason)
+	}
+	if answer.Warning != "" {
+		r.config.Logger.Info("journald can't order the term by its Lease", "warning", answer.Warning)
 	}
 	r.known.granted = answer.Sequence
 	return err
@@ -124,7 +146,12 @@ func (r *Reporter) termOf(ctx context.Context, crashed witness.Holding) (candida
 	return c.Term.Candidate, c.Term.Session
 }
 
-const anySession = "*"
+const (
+	anySession = "*"
+
+	// Revisions are compared only within a kind, and `journald run` may contend for the same Lease.
+	lockKind = "lease"
+)
 
 // termEvents may follow any session, because the Lease guarantees its end. The token
 // keeps a late report from displacing a successor.
@@ -132,7 +159,7 @@ func (r *Reporter) termEvents(follows string) []object {
 	t := r.term.Load()
 	grant := object{"session": r.known.session, "follows": follows}
 	if t.token != 0 {
-		grant["lock"] = object{"kind": "k8s/lease", "revision": t.token}
+		grant["lock"] = object{"kind": lockKind, "revision": t.token}
 	}
 	at := cmp.Or(r.known.repeatedAt, t.since)
 	return []object{

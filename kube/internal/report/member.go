@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -125,14 +126,15 @@ func (m *member) runAt(ctx context.Context, path string) {
 	standings := make(chan *standing)
 	follow := sync.OnceFunc(func() { tasks.Start(func() { m.follow(ctx, path, standings) }) })
 
-	for retry := time.Duration(0); ; {
+	for retry, wasRefused := time.Duration(0), false; ; {
 		err := m.step(ctx)
 		pause := time.Until(m.known.nextHeartbeat)
 		switch {
 		case ctx.Err() != nil, path != m.path():
 			return
 		case err != nil:
-			if retry == 0 {
+			if isRefused := errors.Is(err, errNotExternal); retry == 0 || isRefused != wasRefused {
+				wasRefused = isRefused
 				m.config.Logger.Error(err, "Failed to report to journald; the election goes on")
 			}
 			retry = min(max(2*retry, minRetry), maxRetry)
@@ -166,6 +168,9 @@ func (m *member) follow(ctx context.Context, path string, standings chan<- *stan
 
 // step reports the checks before the terms, so that no new leader is judged by an outdated result.
 func (m *member) step(ctx context.Context) error {
+	if err := m.leaveManagedGroup(ctx); err != nil {
+		return fmt.Errorf("leave: %w", err)
+	}
 	if m.known.joined == 0 {
 		if err := m.join(ctx); err != nil {
 			return fmt.Errorf("join: %w", err)

@@ -132,7 +132,8 @@ func (r *Reporter) apply(s *standing) (agrees bool) {
 	for _, t := range s.Terms {
 		// An observer may have continued the term under another session. An older
 		// term is that of an earlier process in this pod.
-		if t.Component != r.config.Component || (t.Session != r.known.session && t.Epoch < r.known.joined) {
+		isContinued := t.Epoch >= r.known.joined && s.Policy.Election == external
+		if t.Component != r.config.Component || (t.Session != r.known.session && !isContinued) {
 			continue
 		}
 		r.known.session = t.Session
