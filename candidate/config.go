@@ -48,7 +48,7 @@ type Config struct {
 
 	// AskManaged asks journald to elect in the group, if the group is new and
 	// its configuration does not name it. The policy in [client.Standing] shows
-	// the outcome; the candidate itself does not warn of another election.
+	// the outcome; the candidate warns only of an external election in use.
 	AskManaged bool
 
 	// OtherProcess is set if another process takes part in the election,
@@ -199,7 +199,7 @@ func (c *Config) validateEventFields() error {
 func (c *Config) setDefaults() {
 	c.OtherProcess = c.OtherProcess || c.Beside
 	if c.Incarnation == "" {
-		c.Incarnation, c.hasWitnesses = uuid.NewString(), c.Elector == nil && !c.OtherProcess
+		c.Incarnation, c.hasWitnesses = uuid.NewString(), c.isManaged()
 	}
 	if _, isSet := c.Labels[journal.HostLabel]; !isSet {
 		host, _ := os.Hostname() // without one, it is drained by its name

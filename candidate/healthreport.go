@@ -124,7 +124,11 @@ func newHealthReporter(c *candidate, checks []health.Check) (*healthReporter, er
 // run runs the checks and sends the reports until ctx ends.
 func (r *healthReporter) run(ctx context.Context) {
 	var sender sync.WaitGroup
-	sender.Go(func() { r.sendLoop(ctx) })
+	sender.Go(func() {
+		if r.candidate.admission.await(ctx) {
+			r.sendLoop(ctx)
+		}
+	})
 	r.runner.Run(ctx, r.handleResult)
 	sender.Wait()
 }

@@ -49,6 +49,9 @@ func (c *candidate) newEvent(component string, data journal.Data) journal.Event 
 // pending is called before each attempt and returns the events to send. This
 // lets a caller add events that have come up during an outage.
 func (c *candidate) append(ctx context.Context, pending func() []journal.Event) ([]client.Ack, error) {
+	if err := c.admission.check(ctx); err != nil {
+		return nil, err
+	}
 	for wait := range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
 		acks, err := c.appendOnce(ctx, pending())
 		switch {

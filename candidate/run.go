@@ -54,6 +54,7 @@ type candidate struct {
 	lease     *lease
 	health    *healthReporter
 	holdDown  *holdDown
+	admission *admission
 	trace     sharedTrace
 
 	// ctx is the context of the tasks. It outlives the context of Run, so that
@@ -86,6 +87,8 @@ type candidate struct {
 	// electionMismatch is set if the group's policy has the other kind of
 	// election, so that the candidate can't lead.
 	electionMismatch bool
+	// staysOut is set while it must not join for that reason.
+	staysOut bool
 	// initialOnFitStarted is set once the OnFit calls that follow the first
 	// join have been scheduled.
 	initialOnFitStarted bool
@@ -97,6 +100,7 @@ func newCandidate(ctx context.Context, cfg Config, callbacks Callbacks) (c *cand
 		callbacks:    callbacks,
 		logger:       cfg.Logger.With("candidate", cfg.Name, "group", cfg.Client.Group()),
 		holdDown:     newHoldDown(cfg.clock),
+		admission:    newAdmission(),
 		mailbox:      make(chan func(*candidate), 16),
 		bundler:      &bundler{client: cfg.Client, gathers: len(cfg.Components) >= gatherFrom},
 		shuttingDown: make(chan struct{}),
@@ -226,6 +230,9 @@ func (c *candidate) join() {
 	keyLosses := c.lease.heartbeatKeyLossCount()
 
 	c.startTask(func() error {
+		if !c.admission.await(c.ctx) {
+			return nil
+		}
 		var ack client.Ack
 		err := c.retryRejectedRequest(func() (err error) {
 			ack, err = c.publish(c.ctx, wholeGroup, c.cfg.joinData())
@@ -284,10 +291,12 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 }
 
 // rejoinIfIdle joins again if this is necessary and no work is running. The
-// join tells the journal that all earlier work has stopped.
+// join tells the journal that all earlier work has stopped. An elector's work
+// does not depend on the journal, and its heartbeats count only after a join.
 func (c *candidate) rejoinIfIdle() {
-	isWorking := func(t *termRun) bool { return !c.lease.isTermWaiting(t.term) }
-	if c.rejoinNeeded && !c.joinInProgress && !c.stopping && !slices.ContainsFunc(c.activeTerms(), isWorking) {
+	isWorking := func(t *termRun) bool { return c.cfg.Elector == nil && !c.lease.isTermWaiting(t.term) }
+	mayJoin := !c.joinInProgress && !c.stopping && !c.staysOut
+	if c.rejoinNeeded && mayJoin && !slices.ContainsFunc(c.activeTerms(), isWorking) {
 		c.join()
 	}
 }
@@ -393,6 +402,9 @@ func (c *candidate) leave(ctx context.Context, reason string) {
 	// A join that is stored after the leave would make the candidate
 	// eligible again.
 	for c.hasActiveTerm() || c.joinInProgress {
+		if c.staysOut && !c.admission.isGiven() {
+			return // it has sent nothing
+		}
 		select {
 		case f := <-c.mailbox:
 			f(c)

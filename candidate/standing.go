@@ -23,10 +23,14 @@ func (c *candidate) followJournalState() error {
 	return c.retryRejectedRequest(func() error {
 		for {
 			err := c.cfg.Client.Follow(c.ctx, c.cfg.Name, func(s client.Standing) error {
-				c.postToLoop(func(c *candidate) { c.applyJournalState(s) })
+				c.postToLoop(func(c *candidate) {
+					c.admit(&s)
+					c.applyJournalState(s)
+				})
 				return nil
 			})
 			if !errors.Is(err, journal.ErrRestored) {
+				c.admission.decide(c.cfg.Elector != nil && c.ctx.Err() == nil) // it may still have the right to report
 				return err
 			}
 			c.postToLoop(func(c *candidate) { c.forgetJournal(err) })
@@ -42,8 +46,8 @@ func (c *candidate) applyJournalState(s client.Standing) {
 		c.lease.answerCall()
 	}
 	c.journalState = s
-	if s.Sequence == 0 {
-		return // nothing has arrived from the journal yet
+	if s.Sequence == 0 || !c.admission.isGiven() {
+		return
 	}
 
 	c.lease.setPolicy(&s.Policy)
@@ -62,6 +66,7 @@ func (c *candidate) applyJournalState(s client.Standing) {
 	if includesOurJoin {
 		c.lease.confirmIncarnation()
 		c.warnOnElectionMismatch(&s.Policy)
+		c.leaveManagedGroup(&s)
 		c.notifyFitAfterJoin(&s)
 		c.watchPredecessors(&s)
 	}
@@ -72,22 +77,6 @@ func (c *candidate) applyJournalState(s client.Standing) {
 
 	c.reconcileTerms(&s)
 	c.rejoinIfIdle()
-}
-
-// warnOnElectionMismatch logs a warning if the candidate can't lead, because
-// the group's policy has the other kind of election. It logs it once.
-func (c *candidate) warnOnElectionMismatch(p *policy.Policy) {
-	managed := c.cfg.Elector == nil && !c.cfg.OtherProcess
-	mismatch := managed != (p.Election == policy.Managed)
-	if mismatch && !c.electionMismatch && !c.cfg.AskManaged { // the policy follows its join
-		advice := "for a managed group set no Elector, or in an agent's file election: managed"
-		if managed {
-			advice = "set election: managed in the group's policy, in the configuration of journald"
-		}
-		c.logger.Warn("the candidate can't lead: its configuration and the group's policy have different elections",
-			"election", p.Election, "advice", advice)
-	}
-	c.electionMismatch = mismatch
 }
 
 // reconcileTerms starts the terms that are new in the journal, and ends those

@@ -122,14 +122,11 @@ func (c *managedClient) Append(ctx context.Context, events ...journal.Event) ([]
 // Follow implements [client.Client]. It ends a run that would wait for ever, because journald does
 // not elect in its group. A new group gets its policy just after the join.
 func (c *managedClient) Follow(ctx context.Context, name string, notify func(client.Standing) error) error {
-	refusal := time.AfterFunc(time.Hour, func() {
-		c.run.end(usageError(fmt.Errorf("journald does not elect in the group %s: choose a new group, or set election: managed "+
-			"in its policy, which an older journald always needs", c.Group())))
-	})
+	refusal := time.AfterFunc(time.Hour, func() { c.run.end(c.run.notManaged()) })
 	refusal.Stop()
 	defer refusal.Stop()
 	return c.Client.Follow(ctx, name, func(s client.Standing) error {
-		if refusal.Stop(); s.Joined && s.Policy.Election != policy.Managed {
+		if refusal.Stop(); s.IsExternal() || (s.Joined && s.Policy.Election != policy.Managed) {
 			refusal.Reset(c.run.timeout)
 		}
 		if s.Joined && s.Incarnation == c.incarnation {
@@ -138,6 +135,11 @@ func (c *managedClient) Follow(ctx context.Context, name string, notify func(cli
 		}
 		return notify(s)
 	})
+}
+
+func (o *runCommand) notManaged() error {
+	return usageError(fmt.Errorf("journald does not elect in the group %s: choose a new group, or set election: managed "+
+		"in its policy, which an older journald always needs", o.group))
 }
 
 func (c *managedClient) followJob(s *client.Standing) {

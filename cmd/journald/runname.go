@@ -50,6 +50,9 @@ func standingOf(ctx context.Context, connection client.Client, name string) (s c
 func (n *namesake) await(ctx context.Context) (lapsed uint64, err error) {
 	for ok := true; ok; ok = sleep.For(ctx, namesakeCheckEvery) {
 		s, err := standingOf(ctx, n.client, n.run.name)
+		if n.run.lease == "" && s.IsExternal() {
+			return 0, n.run.notManaged()
+		}
 		n.releaseIfDead(ctx, &s)
 		if err != nil || (len(s.Terms) == 0 && (!s.Joined || !n.sparesStandby)) {
 			return 0, err

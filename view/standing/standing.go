@@ -44,6 +44,10 @@ type Candidate struct {
 	// same pod tells it from its own predecessor.
 	Leases []string `json:"leases,omitempty"`
 
+	// External is set if the group's election is external and has had a term, so
+	// that no join can make it managed. A change of it alone is not sent.
+	External bool `json:"external,omitzero"`
+
 	// Called rises when a transfer waits for a heartbeat of the candidate.
 	Called uint64 `json:"called,omitzero"`
 	// Job is set if the candidate has joined as a job. It is about its first component.
@@ -113,7 +117,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		return s
 	}
 
-	s.Policy = g.Policy
+	s.Policy, s.External = g.Policy, g.Policy.Election != policy.Managed && hasHadTerm(g)
 	if k := g.Candidates[candidate]; k != nil {
 		s.Incarnation = k.Incarnation
 		s.Joined = k.Joined != 0
@@ -137,6 +141,22 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		}
 	}
 	return s
+}
+
+func hasHadTerm(g *view.Group) bool {
+	for _, c := range g.Components {
+		if c.Epoch != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// IsExternal reports whether a managed candidate would intrude on an external
+// election. The policy alone doesn't tell, because a new group gets its own only
+// after the first join. An older server shows it by the candidate's terms.
+func (s *Candidate) IsExternal() bool {
+	return s.External || (s.Policy.Election != policy.Managed && len(s.Terms) > 0)
 }
 
 // coveredComponents returns the components that another candidate can take
@@ -211,9 +231,9 @@ func newTerm(g *view.Group, c *view.Component) Term {
 	return term
 }
 
-// Same reports whether two states are equal. It ignores their sequence and time.
+// Same reports whether two states are equal. It ignores Sequence, Time and External.
 func Same(a, b Candidate) bool {
 	hasSameTerms := slices.EqualFunc(a.Terms, b.Terms, Term.equal)
-	a.Sequence, a.Time, a.Terms, b.Terms = b.Sequence, b.Time, nil, nil
+	a.Sequence, a.Time, a.External, a.Terms, b.Terms = b.Sequence, b.Time, b.External, nil, nil
 	return hasSameTerms && reflect.DeepEqual(a, b)
 }
