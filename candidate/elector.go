@@ -271,6 +271,9 @@ func (t *termRun) reportGrant(grant journal.Grant) bool {
 		return false
 	}
 
+	if acks[0].Warning != "" {
+		c.logger.Warn("the journal can't order the term by its lock", "component", t.term.Component, "warning", acks[0].Warning)
+	}
 	t.term.epoch.set(acks[0].Sequence)
 	c.postToLoop(func(*candidate) { t.grantSequence = acks[0].Sequence })
 	return true

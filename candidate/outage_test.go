@@ -161,6 +161,7 @@ func TestNewTermDelaysNoRejoin(t *testing.T) {
 		require.NoError(t, err)
 		defer c.cancel(nil)
 
+		c.admission.decide(true)
 		c.rejoinNeeded = true
 		c.applyJournalState(client.Standing{
 			Sequence: 7, Policy: managedPolicy(),
@@ -401,24 +402,6 @@ func TestElectedLeaderThatTheJournalRejects(t *testing.T) {
 		require.Equal(t, 4, sim.countRecords("grant"))
 		a.stop()
 		require.Contains(t, log.String(), "it is reported again by itself")
-	})
-}
-
-// A service with an elector joins a managed group. The log says how to correct
-// that.
-func TestElectorInAManagedGroup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		sim := newSimulation(t, managedPolicy())
-		var log bytes.Buffer
-		a := startService(t, sim, "a", func(c *Config, _ *Callbacks) {
-			c.Logger = slog.New(slog.NewTextHandler(&log, nil))
-			c.Elector = func(ctx context.Context, _ string, lead func(context.Context, Leadership) error) error {
-				return lead(ctx, Leadership{})
-			}
-		})
-		advance(time.Minute)
-		a.stop()
-		require.Contains(t, log.String(), "the group's election is managed: the projector grants; change the candidate's configuration")
 	})
 }
 

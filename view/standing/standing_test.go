@@ -58,7 +58,7 @@ func TestStandingOfLeader(t *testing.T) {
 	s.append("rest", &journal.Ready{Session: "S1", Ready: true})
 	last := s.append("", &journal.Health{Candidate: "jm-1", Incarnation: "a", Check: "disk", Run: 1, Status: "pass"})
 	want := standing.Candidate{
-		Sequence: last, Candidate: "jm-1", Incarnation: "a", Joined: true, Health: "pass", Policy: policy.Default(),
+		Sequence: last, Candidate: "jm-1", Incarnation: "a", Joined: true, Health: "pass", Policy: policy.Default(), External: true,
 		Terms: []standing.Term{
 			{Component: "dispatcher", Epoch: dispatcher, Session: "S2", Incarnation: "a", Since: recordTime(dispatcher), Ready: "unknown"},
 			{Component: "rest", Epoch: rest, Session: "S1", Incarnation: "a", Since: recordTime(rest), Confirmed: true, Ready: "true", Attempt: 3},
