@@ -114,10 +114,10 @@ reference/access-control.md:
 reference/archive.md:
   Check the archive: [test/docs.TestBackup]
 reference/clients.md:
-  Events: [test/integrations/javaclient.TestExamples]
-  Verdicts: [test/integrations/javaclient.TestExamples]
-  Heartbeats: [test/integrations/javaclient.TestExamples]
-  Following a leader: [test/integrations/javaclient.TestExamples]
+  Events: [test/integrations/clients.TestExamples]
+  Verdicts: [test/integrations/clients.TestExamples]
+  Heartbeats: [test/integrations/clients.TestExamples]
+  Following a leader: [test/integrations/clients.TestExamples]
   Over NATS: [test/integrations/observe.TestNATSCommand]
 reference/command-line.md:
   Scripts: [test/docs.TestOperations]
@@ -128,8 +128,8 @@ reference/export.md:
 reference/history.md:
   Incidents as scenarios: [test/docs.TestHistory]
 reference/http-conventions.md:
-  Events: [test/integrations/javaclient.TestExamples]
-  Orders: [test/integrations/javaclient.TestExamples]
+  Events: [test/integrations/clients.TestExamples]
+  Orders: [test/integrations/clients.TestExamples]
 reference/nats.md:
   Servers of your own: [test/docs.TestSecurity]
 reference/run.md:

@@ -1,6 +1,6 @@
 //go:build servers
 
-package javaclient_test
+package clients_test
 
 import (
 	"crypto"

@@ -1,8 +1,8 @@
 //go:build servers
 
-// Package javaclient_test tests the client in java/client against a real
+// Package clients_test tests the client in java/client against a real
 // journald, under server and network faults.
-package javaclient_test
+package clients_test
 
 import (
 	"bufio"
