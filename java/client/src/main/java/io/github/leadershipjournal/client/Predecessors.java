@@ -2,8 +2,10 @@ package io.github.leadershipjournal.client;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Ends the session of a killed leader in the components that came and went
@@ -31,11 +33,12 @@ final class Predecessors {
       return;
     }
     try {
-      for (Object item : Json.list(get("components", event.component).get("sessions"))) {
+      String path = HttpClient.path("v1", "groups", options.group, "components", event.component);
+      for (Object item : Json.list(http.get(path, TIMEOUT_MILLIS).get("sessions"))) {
         Map<String, Object> session = Json.object(item);
         if (Json.number(session, "ended") == sequence) {
           String id = Json.text(session, "id");
-          state.endPredecessor(event, id, leftOpen(Json.text(session, "candidate"), id));
+          state.endPredecessor(event, id, leftOpen(id));
         }
       }
     } catch (IOException e) { // the reports that wait matter more
@@ -43,22 +46,36 @@ final class Predecessors {
     }
   }
 
-  private List<String> leftOpen(String candidate, String session) throws IOException {
-    List<String> components = new ArrayList<>();
-    for (Standing.Term term : new Standing(get("candidates", candidate)).terms) {
-      if (term.session.equals(session) && !hasOwnElection(term.component)) {
-        components.add(term.component);
+  /** Returns the components that have this session, and no candidates of their own. */
+  private List<String> leftOpen(String session) throws IOException {
+    Set<Object> joined = new HashSet<>();
+    List<String> names = new ArrayList<>();
+    String first = "/v1/groups?group=" + HttpClient.percentEncode(options.group, "-_.");
+    for (String path = first; path != null; ) {
+      Map<String, Object> page = http.get(path, TIMEOUT_MILLIS);
+      for (Map<String, Object> candidate : rows(page, "candidates")) {
+        joined.addAll(Json.list(candidate.get("components")));
+      }
+      for (Map<String, Object> component : rows(page, "components")) {
+        if (Json.text(component, "session").equals(session)) {
+          names.add(Json.text(component, "component"));
+        }
+      }
+      String next = Json.text(page, "next");
+      path = next.isEmpty() ? null : first + "&cursor=" + HttpClient.percentEncode(next, "-_.");
+    }
+    names.removeIf(joined::contains);
+    return names;
+  }
+
+  private static List<Map<String, Object>> rows(Map<String, Object> page, String name)
+      throws IOException {
+    List<Map<String, Object>> rows = new ArrayList<>();
+    for (Object group : Json.list(page.get("groups"))) {
+      for (Object row : Json.list(Json.object(group).get(name))) {
+        rows.add(Json.object(row));
       }
     }
-    return components;
-  }
-
-  private boolean hasOwnElection(String component) throws IOException {
-    return !Json.list(get("components", component).get("candidates")).isEmpty();
-  }
-
-  private Map<String, Object> get(String collection, String name) throws IOException {
-    return http.get(
-        HttpClient.path("v1", "groups", options.group, collection, name), TIMEOUT_MILLIS);
+    return rows;
   }
 }

@@ -55,6 +55,7 @@ final class ReporterState {
   private static final class Term {
     final String session;
     String reported; // its session in the journal
+    final List<String> abandoned = new ArrayList<>(); // earlier ones, not revoked yet
     String follows; // empty if the host has not said
     LockRevision lock; // null if the host has not said
     String address = ""; // as confirmed
@@ -407,6 +408,7 @@ final class ReporterState {
     }
     String suffix = "~" + term.repetitions;
     int kept = Math.min(term.session.length(), Names.MAX_LENGTH - suffix.length());
+    term.abandoned.add(term.reported);
     term.reported = term.session.substring(0, kept) + suffix;
     term.follows = "";
     report(event.component, term);
@@ -573,6 +575,9 @@ final class ReporterState {
       if (term != null && term.reported.equals(open.session)) {
         missing.remove(open.component);
         term.missingSince = -1;
+        // journald takes a refused session for a second leader, until it is revoked.
+        term.abandoned.forEach(s -> enqueue(revokeEvent(open.component, s, "renamed")));
+        term.abandoned.clear();
         if (open.yieldSequence > term.yieldSequence) {
           term.yieldSequence = open.yieldSequence;
           yields.add(new Yield(open.component, term.session, open.reason, open.successor));
