@@ -54,14 +54,11 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-// The limits of rule ManagedOnRequest.
+// Before the first term of a group, only a join shows that rule ManagedOnRequest does not apply.
 func TestOtherElectionsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	u := userOf(t, serve(t, "groups: [{name: configured}]"))
-	u.run(0, "publish grant used/web candidate=web-1 session=S1")
-	for _, group := range []string{"configured", "used"} {
-		require.Contains(t, u.run(2, "run "+group+"/job --timeout 1s -- true"), "does not elect in the group "+group)
-	}
+	require.Contains(t, u.run(2, "run configured/job --timeout 1s -- true"), "does not elect in the group configured")
 	require.NotContains(t, u.run(0, "get leaders"), "/job")
 }
 

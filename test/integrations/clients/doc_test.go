@@ -65,7 +65,7 @@ func TestJavaExample(t *testing.T) {
 	file := filepath.Join(dir, "Example.java")
 	source := `import io.github.leadershipjournal.client.*;
 interface Elector { void release(String component); void contend(String component); }
-class Example { static void run(Elector elector, String session) {
+class Example { static void run(Elector elector, String session, long czxid) {
 ` + strings.Join(blocks(t, clientsPage, "java"), "\n") + "}}\n"
 	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
 	output, err := exec.CommandContext(t.Context(), "javac", "-Xlint:all",

@@ -202,33 +202,6 @@ func TestTheQueueIsFull(t *testing.T) {
 	require.Regexp(t, `^dropped\t1[78]\d\d$`, h.await("dropped"))
 }
 
-// A killed process leaves its terms open. The next process with the same name
-// must end them.
-func TestTermsOfAKilledHost(t *testing.T) {
-	t.Parallel()
-	j := program.Start(t, "--data", t.TempDir())
-	h := start(t, j.URL(), "jm-1", "components=rest")
-	h.call("confirmed", "rest", "S1", "http://1")
-	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
-	h.kill()
-	start(t, j.URL(), "jm-1", "components=rest")
-	awaitLeader(t, j.URL(), "rest", vacant)
-}
-
-// Two processes that are configured with the same name cause a warning.
-func TestTwoHostsOfOneName(t *testing.T) {
-	t.Parallel()
-	j := program.Start(t, "--data", t.TempDir())
-	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
-	h.call("confirmed", "rest", "S1", "http://1")
-	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
-	start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
-	require.Contains(t, h.await("warn"),
-		"another process reports to journald as jm-1 in group flink")
-}
-
-// After a transfer, the former leader does not contend for the component until
-// its hold-down ends or no other candidate is left.
 // The backup has an earlier process of the host's name. The restored journal
 // grows past all that the host has seen before the host reaches it.
 func TestJournalIsRestored(t *testing.T) {
@@ -263,6 +236,8 @@ func TestJournalIsRestored(t *testing.T) {
 	h.await("warn\tthe journal was restored")
 }
 
+// After a transfer, the former leader does not contend for the component until
+// its hold-down ends or no other candidate is left.
 func TestALeaderYields(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
@@ -319,27 +294,26 @@ func orderTransfer(t *testing.T, url, component, to string) {
 	})
 }
 
-// The lead changes twice while journald is away, and the first leader's reports
-// arrive last. They change nothing. But a term that was revoked by mistake is reported again.
-func TestReportsArriveOutOfOrder(t *testing.T) {
+// The newer process of a name takes the older one for dead, and ends its terms. If that lives, it warns.
+func TestTermsOfAnEarlierHost(t *testing.T) {
 	t.Parallel()
 	j := program.Start(t, "--data", t.TempDir())
-	line := testenv.NewTCPProxy(t, strings.TrimPrefix(j.URL(), "http://"))
-	line.Freeze()
-	first := start(t, "http://"+line.Addr(), "jm-1", "components=rest")
+	h := start(t, j.URL(), "jm-1", "components=rest")
+	h.call("confirmed", "rest", "S1", "http://1")
+	awaitLeader(t, j.URL(), "rest", confirmedAt("http://1"))
+	start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
+	awaitLeader(t, j.URL(), "rest", vacant)
+	require.Contains(t, h.await("warn"), "another process reports to journald as jm-1 in group flink")
+}
+
+func TestATermThatWasRevokedByMistakeGoesOn(t *testing.T) {
+	t.Parallel()
+	j := program.Start(t, "--data", t.TempDir())
+	first := start(t, j.URL(), "jm-1", "components=rest")
 	second := start(t, j.URL(), "jm-2", "components=rest", "heartbeat=100")
-	first.call("follows", "rest", "S1", "*")
-	first.call("revoked", "rest", "S1", "lost")
-	second.call("follows", "rest", "S2", "*")
+	second.call("won", "rest", "S2", "7")
 	second.call("confirmed", "rest", "S2", "http://2")
 	awaitLeader(t, j.URL(), "rest", confirmedAt("http://2"))
-
-	line.Thaw()
-	wait.Until(t, "the late reports are stored", func() bool {
-		events, err := journald.NewClient().Do(t.Context(), http.MethodGet, j.URL()+"/v1/events?kind=revoke", nil)
-		return err == nil && strings.Contains(string(events), `"S1"`)
-	})
-	require.Equal(t, "S2", awaitLeader(t, j.URL(), "rest", confirmedAt("http://2")).Leader.Session)
 
 	first.call("revoked", "rest", "S2", "lost")
 	require.Contains(t, second.await("warn"), "journald has closed the term of rest, which goes on as S2~1")
@@ -352,8 +326,5 @@ func TestReportsArriveOutOfOrder(t *testing.T) {
 	require.Equal(t, "yield\trest\tS2\tjm-1", second.await("yield"))
 	second.call("revoked", "rest", "S2", "yielded")
 	awaitLeader(t, j.URL(), "rest", vacant)
-	second.call("close")
-	require.Contains(t, events(t, j.URL()), "grant rest stale")
-	require.Equal(t, 1, strings.Count(fmt.Sprint(events(t, j.URL())), "revoke rest stale"), "only that of the late term")
 	second.requireNoLogs()
 }

@@ -1,7 +1,7 @@
 //go:build servers
 
-// Package clients_test tests the client in java/client against a real
-// journald, under server and network faults.
+// Package clients_test runs one table of cases with every client of an external
+// election on a real journald, and tests the Java client under further faults.
 package clients_test
 
 import (
@@ -21,7 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 )
 
 const (
@@ -32,6 +34,7 @@ const (
 
 var (
 	program journald.Program
+	kube    kubeenv.SharedKubernetes
 	classes string // directory of the compiled host program
 )
 
@@ -47,8 +50,12 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	return program.Run(m)
+	return program.Run(withKubernetes{m})
 }
+
+type withKubernetes struct{ *testing.M }
+
+func (m withKubernetes) Run() int { return kube.Run(m.M) }
 
 // compile compiles the client and the host program into dir.
 func compile(dir string) error {
@@ -79,14 +86,20 @@ type host struct {
 	in     io.WriteCloser
 	lines  chan string // closed when the program exits
 	unread []string    // lines received but not yet matched
+	output testenv.LogBuffer
 }
 
 // start runs a host as a candidate of the group flink. Options follow as
 // name=value.
 func start(t *testing.T, servers, candidate string, options ...string) *host {
 	t.Helper()
+	return startHost(t, servers, "flink", candidate, options...)
+}
+
+func startHost(t *testing.T, servers, group, candidate string, options ...string) *host {
+	t.Helper()
 	args := append([]string{"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes,
-		"Host", servers, "flink", candidate}, options...)
+		"Host", servers, group, candidate}, options...)
 	h := &host{t: t, lines: make(chan string, 10_000)}
 	h.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java", args...)
 	h.cmd.Stderr = os.Stderr
@@ -97,7 +110,7 @@ func start(t *testing.T, servers, candidate string, options ...string) *host {
 	require.NoError(t, err)
 	require.NoError(t, h.cmd.Start())
 	go func() {
-		for lines := bufio.NewScanner(out); lines.Scan(); {
+		for lines := bufio.NewScanner(io.TeeReader(out, &h.output)); lines.Scan(); {
 			h.lines <- lines.Text()
 		}
 		close(h.lines)

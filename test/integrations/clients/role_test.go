@@ -72,4 +72,13 @@ auth:
 	chosen.call("follows", "rest", "S3", "*")
 	require.Equal(t, "contend\trest", bystander.await("contend"))
 	second.requireNoLogs()
+
+	// A successor that knows nothing of a killed leader still ends the jobs of its session.
+	chosen.call("confirmed", "job-1", "S3", "http://jm-4")
+	awaitLeader(t, operator.URL, "job-1", confirmedAt("http://jm-4"))
+	chosen.kill()
+	bystander.call("won", "rest", "S4", "7")
+	awaitLeader(t, operator.URL, "job-1", vacant)
+	awaitLeader(t, operator.URL, "job-of-jm-4", confirmedAt("http://jm-4"))
+	bystander.requireNoLogs()
 }

@@ -22,6 +22,7 @@ func testShort(t *testing.T) {
 	c.start(settings{})
 	chosen := c.awaitLatch(3)[2]
 	c.transfer(chosen)
+	require.Regexp(t, `"kind":\s*"zk",\s*"revision":\s*[1-9]`, c.server.Run("describe", reportedElection, "-o", "json"))
 
 	c.disks[chosen].Fill()
 	chosen.awaitLog(unfitStandbyLog, 1)

@@ -144,6 +144,7 @@ func (j *journal) awaitLeader(candidate string) {
 			return err == nil && l.Candidate == candidate && l.State == "confirmed"
 		})
 	}
+	j.await("the lock's revision is known", func(g api.Group) bool { return len(g.Components["restserver"].Locks) == 1 })
 }
 
 // awaitFit returns when all checks of a candidate pass.

@@ -1,3 +1,4 @@
+import io.github.leadershipjournal.client.LockRevision;
 import io.github.leadershipjournal.client.Log;
 import io.github.leadershipjournal.client.Options;
 import io.github.leadershipjournal.client.Orders;
@@ -62,6 +63,9 @@ final class Host implements Orders, Log {
         break;
       case "follows":
         reporter.granted(w[1], w[2], w[3]);
+        break;
+      case "won":
+        reporter.granted(w[1], w[2], "*", LockRevision.of("lease", Long.parseLong(w[3])));
         break;
       case "confirmed":
         reporter.confirmed(w[1], w[2], w[3]);

@@ -1,0 +1,89 @@
+//go:build servers
+
+package clients_test
+
+import (
+	"bytes"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+)
+
+// line connects one replica to journald. It keeps a copy of each report, to deliver it late.
+type line struct {
+	*httptest.Server
+	scene *scene
+
+	isCut, dropsGrants, hasHadGrant atomic.Bool
+	requests                        atomic.Int64
+
+	mu      sync.Mutex
+	reports []report
+}
+
+type report struct {
+	uri  string
+	body []byte
+}
+
+func newLine(s *scene) *line {
+	upstream, err := url.Parse(s.url)
+	require.NoError(s.t, err)
+	l, forward := &line{scene: s}, httputil.NewSingleHostReverseProxy(upstream)
+	forward.ErrorLog, forward.Transport = log.New(io.Discard, "", 0), &http.Transport{}
+	l.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if l.passes(r) {
+			forward.ServeHTTP(w, r)
+		} else {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+	}))
+	s.t.Cleanup(l.Close)
+	return l
+}
+
+func (l *line) passes(r *http.Request) bool {
+	l.requests.Add(1)
+	body, err := io.ReadAll(r.Body)
+	if r.Body = io.NopCloser(bytes.NewReader(body)); err != nil || l.isCut.Load() {
+		return false
+	}
+	if !bytes.Contains(body, []byte(`"session"`)) {
+		return true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reports = append(l.reports, report{r.RequestURI, body})
+	l.hasHadGrant.Store(true)
+	return !l.dropsGrants.Load()
+}
+
+// dropGrants also drops the other reports about a term.
+func (l *line) dropGrants(drops bool) { l.dropsGrants.Store(drops) }
+
+func (l *line) awaitGrant() { slowly.Until(l.scene.t, "a grant is sent", l.hasHadGrant.Load) }
+
+func (l *line) awaitRequest() {
+	before := l.requests.Load()
+	slowly.Until(l.scene.t, "a request is sent", func() bool { return l.requests.Load() > before })
+}
+
+func (l *line) deliverAgain() {
+	l.mu.Lock()
+	reports := slices.Clone(l.reports)
+	l.mu.Unlock()
+	for _, r := range reports {
+		_, err := journald.NewClient().Do(l.scene.t.Context(), http.MethodPost, l.scene.url+r.uri, r.body)
+		require.NoError(l.scene.t, err)
+	}
+}
