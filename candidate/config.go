@@ -239,6 +239,7 @@ func (c *Config) joinData() *journal.Join {
 		Priority:    c.Priority,
 		Labels:      c.Labels,
 		Managed:     c.AskManaged,
+		Heartbeats:  !c.isManaged(), // a managed term promises them anyway
 	}
 }
 

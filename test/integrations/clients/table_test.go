@@ -66,6 +66,16 @@ var cases = []struct {
 		},
 	},
 	{
+		name: "the death of the process during an outage", config: impatient,
+		target: "a", operator: "unknown a LeaderSilent",
+		play: func(s *scene) {
+			a := s.lead(s.join())
+			s.server.Kill()
+			a.kill()
+			s.serve(impatient)
+		},
+	},
+	{
 		name: "a new group that turns out managed, and is corrected", config: managedByDefault,
 		target: "a", operator: "confirmed a",
 		play: func(s *scene) {
@@ -189,7 +199,7 @@ func TestTable(t *testing.T) {
 	t.Parallel()
 	all := clients(t)
 	var scenes sync.WaitGroup
-	running := make(chan struct{}, 20) // they mostly wait, so -parallel would be too few
+	running := make(chan struct{}, 8) // they mostly wait, so -parallel would be too few
 	for _, c := range cases {
 		for _, k := range all {
 			if c.isAboutGrants && k.sendsNoGrants {

@@ -310,6 +310,7 @@ final class ReporterState {
     return newEvent("join", "")
         .with("candidate", options.candidate)
         .with("incarnation", incarnation)
+        .with("heartbeats", true)
         .with("components", options.components)
         .with("address", options.address);
   }
