@@ -203,6 +203,7 @@ func (d *Watch) validate(c *checker) {
 	// Other systems write to targets too, so only the length of their text
 	// is checked.
 	c.length("holder", d.Holder, 0, maxTextLength)
+	c.text("writer", d.Writer, 0)
 	c.listLength("participants", len(d.Participants))
 	for i, s := range d.Participants {
 		c.length(indexedField("participants", i), s, 0, maxTextLength)

@@ -215,7 +215,7 @@ type Watch struct {
 	Until time.Time `json:"until,omitzero"`
 
 	// Reason limits Since and Until to the event's component, and tells why its
-	// leader is not known.
+	// leader is not known. Without Since it tells why a target can't be read.
 	Reason string `json:"reason,omitzero"`
 
 	// Vacant states that the component has had no leader since the time Since,
@@ -228,6 +228,9 @@ type Watch struct {
 	// removed. A process that shuts down removes its entry and stops
 	// renewing, so a renewal shows that it is still running.
 	Renewed bool `json:"renewed,omitzero"`
+
+	// Writer is the client that has set the entry, if the backend tells it.
+	Writer string `json:"writer,omitzero"`
 
 	// Cause makes the record a note on a term, in place of an observation of a target.
 	Cause *TermCause `json:"cause,omitzero"`

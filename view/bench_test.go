@@ -173,7 +173,7 @@ func TestMemoryPerComponent(t *testing.T) {
 		most    uint64
 	}{
 		"no target":  {[]journal.Target{}, 1132},
-		"one target": {[]journal.Target{{Name: "cm", Kind: "k8s/configmap"}}, 1632},
+		"one target": {[]journal.Target{{Name: "cm", Kind: "k8s/configmap"}}, 1664},
 	} {
 		t.Run(name, func(t *testing.T) {
 			each := bytesPerComponent(t, c.targets)

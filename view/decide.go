@@ -423,8 +423,8 @@ func (d *decider) mayFindLapse(superseded time.Time) bool {
 const driftTimeout = time.Minute
 
 // updateDriftAlert raises the alert PublishedDrift when a target has been wrong
-// for a minute, or was changed by others three times within the policy's
-// window. It clears the alert when the target has been right for a minute.
+// or unknown for a minute, or was changed by others three times within the
+// policy's window. It clears it when the target has been right for a minute.
 func (d *decider) updateDriftAlert() {
 	lockDrift, lockDiffers := d.describeLockMismatch()
 	if lockDrift != "" {
@@ -445,10 +445,12 @@ func (d *decider) updateDriftAlert() {
 		if d.group.has(feature.GuardedSystems) && d.group.Targets[i].Guarded && t.Entry == nil {
 			continue // rule LeaderUnpublished reports this case
 		}
-		if !t.OutSince.IsZero() || d.isRecoveringFromDrift(t) {
+		isUnknown := t.UnknownSince != 0 && d.isWritten(&d.group.Targets[i])
+		if isUnknown || !t.OutSince.IsZero() || d.isRecoveringFromDrift(t) {
 			allInSync = false
 		}
-		if drifted == "" && d.hasDrifted(t) {
+		staysUnknown := isUnknown && d.hasLasted(t.UnknownSince.time())
+		if drifted == "" && (staysUnknown || d.hasDrifted(t)) {
 			drifted = name
 		}
 	}
@@ -464,6 +466,16 @@ func (d *decider) updateDriftAlert() {
 	}
 }
 
+// isWritten reports whether journald has something to publish in a target.
+func (d *decider) isWritten(spec *journal.Target) bool {
+	return !spec.Observe && !spec.Guarded && d.component.Intent != nil
+}
+
+// hasLasted reports whether a fault is old enough for PublishedDrift. Zero means no fault.
+func (d *decider) hasLasted(since time.Time) bool {
+	return !since.IsZero() && d.deadlinePassed(since.Add(driftTimeout))
+}
+
 // isRecoveringFromDrift reports whether a target is in sync, but has not been
 // for long enough to clear an active PublishedDrift alert.
 func (d *decider) isRecoveringFromDrift(t *Target) bool {
@@ -475,7 +487,7 @@ func (d *decider) isRecoveringFromDrift(t *Target) bool {
 // hasDrifted reports whether a target has been wrong for too long, or was
 // changed by others too often.
 func (d *decider) hasDrifted(t *Target) bool {
-	if !t.OutSince.IsZero() && d.deadlinePassed(t.OutSince.Add(driftTimeout)) {
+	if d.hasLasted(t.OutSince) {
 		return true
 	}
 	return len(t.Drifts) == driftAlertThreshold &&
@@ -484,11 +496,17 @@ func (d *decider) hasDrifted(t *Target) bool {
 
 func (d *decider) driftReason(target string) string {
 	t := d.component.Targets[target]
-	if !t.OutSince.IsZero() && d.deadlinePassed(t.OutSince.Add(driftTimeout)) {
+	if d.hasLasted(t.OutSince) {
 		return fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince))
 	}
-	return fmt.Sprintf("%s was changed by others %d times within %s",
-		target, driftAlertThreshold, d.group.Policy.Health.Window)
+	if since := t.UnknownSince.timeOrZero(); d.hasLasted(since) {
+		return fmt.Sprintf("the content of %s has not been known since %s", target, formatTime(since))
+	}
+	reason := fmt.Sprintf("%s was changed by others %d times within %s", target, driftAlertThreshold, d.group.Policy.Health.Window)
+	if t.Writer != "" {
+		reason += ", last by " + truncate(t.Writer)
+	}
+	return reason
 }
 
 // updateTargetFailingAlert keeps the alert TargetFailing active while a write

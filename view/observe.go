@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -36,7 +37,7 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 		return f.appliedWithoutVersionBump()
 	}
 	if d.Gap {
-		f.observeGap(d.Target)
+		f.observeGap(d)
 		return f.appliedWithoutVersionBump()
 	}
 	if f.isLockObservation(d) {
@@ -62,6 +63,9 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 	t.Entry = d.Entry
 	t.Holder = d.Holder
 	t.Participants = d.Participants
+	if f.group.has(feature.ComparedTargets) {
+		t.UnknownSince, t.Writer = 0, d.Writer
+	}
 
 	switch {
 	case !f.group.KeepsInSync(spec):
@@ -71,19 +75,22 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 		return f.observeGuardedTarget(t, d, previous, previousHolder)
 	}
 	f.compareEntry(t, d, previous)
+	if f.group.has(feature.ComparedTargets) && !t.Due && f.component.Intent != nil {
+		f.judgeRestingTarget(t)
+	}
 	return f.appliedWithoutVersionBump()
 }
 
 // observeGap handles a gap in the observations: the state of a target is
 // unknown (rule Gap). If the record names no component, this concerns all of
 // them.
-func (f *recordApplier) observeGap(name string) {
+func (f *recordApplier) observeGap(d *journal.Watch) {
 	if f.component != nil {
-		f.component.markUnobserved(name)
+		f.markUnobserved(f.component, d)
 		return
 	}
 	for _, c := range f.group.Components {
-		if c.markUnobserved(name) {
+		if f.markUnobserved(c, d) {
 			f.affectedComponents = append(f.affectedComponents, c)
 		}
 	}
@@ -91,14 +98,32 @@ func (f *recordApplier) observeGap(name string) {
 
 // markUnobserved forgets the known revision of a target. It returns false if
 // the component is not in that target.
-func (c *Component) markUnobserved(name string) bool {
-	t := c.Targets[name]
+func (f *recordApplier) markUnobserved(c *Component, d *journal.Watch) bool {
+	t := c.Targets[d.Target]
 	if t == nil {
 		return false
 	}
 	t.Revision = 0
 	t.State = Unclear
+	if f.group.has(feature.ComparedTargets) {
+		t.UnknownSince = cmp.Or(t.UnknownSince, timestampOf(f.view.time))
+		t.Error = cmp.Or(d.Reason, t.Error)
+	}
 	return true
+}
+
+// judgeRestingTarget sets the state after an observation that asks for no
+// write, and so has no push to correct it.
+func (f *recordApplier) judgeRestingTarget(t *Target) {
+	switch {
+	case t.Fence > f.record.Sequence: // it is another journal's, and will refuse the next leader
+		t.markOutOfSync(f.view.time, Drifted)
+	case t.State != Unclear:
+	case t.Pushed == f.component.Intent.Sequence:
+		t.markInSync(f.view.time)
+	default:
+		t.markOutOfSync(f.view.time, Drifted)
+	}
 }
 
 // compareEntry compares an observation with the leader info that the target

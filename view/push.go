@@ -3,6 +3,7 @@ package view
 import (
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -75,6 +76,9 @@ func (f *recordApplier) applySuccessfulPush(spec *journal.Target, t *Target, d *
 	intent := f.component.Intent
 	t.Pushed = d.Intent
 	t.Shows = intent.Leader
+	if f.group.has(feature.ComparedTargets) {
+		t.PushedAt, t.UnknownSince = timestampOf(f.view.time), 0
+	}
 
 	// The observation of a later change can overtake the result of the write.
 	isOverwritten := d.Revision < t.Revision && !t.showsIntent(intent)
@@ -110,6 +114,9 @@ func (t *Target) applyFencedOffPush(now time.Time, revision uint64) {
 		t.Retried = t.Revision
 	}
 }
+
+// LastPush returns the time of the last successful push, or zero if none is known.
+func (t *Target) LastPush() time.Time { return t.PushedAt.timeOrZero() }
 
 // showsIntent reports whether the target shows the right entry, according to
 // its last known content.

@@ -463,6 +463,10 @@ type Target struct {
 	// of sync or in sync. At most one of them is set.
 	OutSince  time.Time `json:"outSince,omitzero"`
 	SyncSince time.Time `json:"syncSince,omitzero"`
+	// UnknownSince is the time of the first gap since the content was last known.
+	UnknownSince timestamp `json:"unknownSince,omitzero"`
+	// PushedAt is the time of the last successful push, see [Target.LastPush].
+	PushedAt timestamp `json:"pushedAt,omitzero"`
 
 	// ErasedAt is the time at which a guarded system removed its leader
 	// while it held its lock.
@@ -479,6 +483,8 @@ type Target struct {
 	// DriftTotal counts all changes by others, including those that Drifts no
 	// longer holds.
 	DriftTotal int `json:"driftTotal,omitzero"`
+	// Writer is the other client that the last observation has named.
+	Writer string `json:"writer,omitzero"`
 	// Trouble is the sequence of the newest record that shows a drift or a
 	// failed write.
 	Trouble uint64 `json:"trouble,omitzero"`

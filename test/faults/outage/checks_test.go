@@ -113,7 +113,7 @@ func (h *harness) checkAlerts(t *testing.T, length time.Duration) {
 		require.NotEqual(t, targetFailing, a.Data.Name, a.Data.Reason)
 		if a.Data.Name == publishedDrift {
 			require.NotContains(t, raised, a.Subject)
-			require.Contains(t, a.Data.Reason, "has been out of sync since")
+			require.Regexp(t, "has (been out of sync|not been known) since", a.Data.Reason)
 			raised[a.Subject] = a.at.Sub(began)
 			require.Greater(t, raised[a.Subject], driftAlertDelay, a.Subject)
 		}

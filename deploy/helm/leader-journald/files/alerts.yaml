@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "A target does not show the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target has been out of sync for a minute, or others keep changing it. `journald diff {{ $labels.group
+            The target has been wrong or unknown for a minute, or others keep changing it. `journald diff {{ $labels.group
             }}` compares its content with the journal.
       - alert: LeaderUnpublished
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderUnpublished"}) > 0'
