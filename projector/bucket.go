@@ -60,10 +60,18 @@ func (c *Core) bucketChanged(r *journal.Record, component *view.Component) {
 	c.sleepUntilRetry(c.writers[o], c.view.Time().Add(confirmWait))
 }
 
-// scanBucket reads the bucket once after a takeover, and has the keys corrected that differ from the view.
+// scanBucket reads the whole bucket, and has the keys corrected that differ from the view.
 func (p *Projector) scanBucket(ctx context.Context) {
+	for range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
+		if p.tryScan(ctx) {
+			return
+		}
+	}
+}
+
+func (p *Projector) tryScan(ctx context.Context) (ok bool) {
 	isShown := map[*view.Component]bool{}
-	compare := func(entries []StoredEntry) {
+	visit := func(entries []StoredEntry) {
 		p.Read(func(v *view.View) {
 			for _, e := range entries {
 				if g := v.Group(e.Group); g != nil && g.Components[e.Component] != nil {
@@ -75,16 +83,13 @@ func (p *Projector) scanBucket(ctx context.Context) {
 			}
 		})
 	}
-	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
-		err := p.cfg.ScanLeaders(ctx, compare)
-		if err == nil {
-			p.postToLoop(ctx, func() { p.core.bucketScanned(isShown) })
-			return
-		}
-		if ctx.Err() == nil {
-			p.cfg.Logger.Warn("failed to read the bucket of leaders", "error", err, "retryIn", wait)
-		}
+	err := p.cfg.ScanLeaders(ctx, visit)
+	if err == nil {
+		p.postToLoop(ctx, func() { p.core.bucketScanned(isShown) })
+	} else if ctx.Err() == nil {
+		p.cfg.Logger.Warn("failed to read the bucket of leaders", "error", err)
 	}
+	return err == nil
 }
 
 func (c *Core) bucketScanned(isShown map[*view.Component]bool) {
@@ -94,7 +99,7 @@ func (c *Core) bucketScanned(isShown map[*view.Component]bool) {
 	for _, g := range c.view.Groups() {
 		for name, component := range g.Components {
 			if !isShown[component] && component.Shown != 0 {
-				c.verifyObject(Object{Group: g.Name, Component: name}, component).bypassCache = true
+				c.verifyAfresh(Object{Group: g.Name, Component: name}, component)
 			}
 		}
 	}

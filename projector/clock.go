@@ -28,7 +28,8 @@ func (c *Core) clockSteppedBack(step *view.ClockStep) {
 	}
 	clear(c.groupBackoffUntil)
 	for _, w := range c.writers {
-		if w.retryAt = moved(w.retryAt); w.lastReelectionCause.After(step.To) {
+		w.retryAt, w.repairAt = moved(w.retryAt), moved(w.repairAt)
+		if w.lastReelectionCause.After(step.To) {
 			w.lastReelectionCause = step.To // as in the view
 		}
 	}

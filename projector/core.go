@@ -136,6 +136,7 @@ type Core struct {
 	discovers, knowsServices bool
 	services                 map[string][]journal.Target
 
+	withoutFile bool // see [Config.WithoutFile]
 	scansBucket bool // a Projector does, after each takeover
 	isNewsFirst bool // Poll decides nothing yet, and examines the components in portions between its writes
 
@@ -213,6 +214,7 @@ func (c *Core) reset() {
 		redirected:          c.redirected,
 		discovers:           c.discovers,
 		scansBucket:         c.scansBucket,
+		withoutFile:         c.withoutFile,
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
 		storedBatches:       map[uint64]uint64{},
@@ -245,11 +247,15 @@ func (c *Core) Lead(sequence uint64) {
 // Resign makes the core inactive.
 func (c *Core) Resign() { c.reset() }
 
-// Configure replaces the configuration.
+// Configure replaces the configuration, and has all targets compared at once.
 func (c *Core) Configure(s Settings) {
 	c.opts.Settings = s
-	if c.active {
-		c.schedulePolicyChecks()
+	if !c.active {
+		return
+	}
+	c.schedulePolicyChecks()
+	for _, g := range c.view.Groups() {
+		c.verifyGroup(g, func(*view.Component) bool { return !c.scansBucket })
 	}
 }
 
@@ -354,7 +360,7 @@ func (c *Core) verifyTarget(g *view.Group, spec *journal.Target) {
 			c.wakeWriter(c.targetObjectFor(g, spec, name))
 		}
 		if component.Intent != nil && spec.Shows(name) && !spec.Guarded && !spec.Observe {
-			c.verifyObject(c.targetObjectFor(g, spec, name), component).bypassCache = true
+			c.verifyAfresh(c.targetObjectFor(g, spec, name), component)
 		}
 	}
 }
@@ -385,34 +391,12 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 		return
 	}
 
-	if d, ok := r.Event.Data.(*journal.Watch); ok && d.Gap && result.Verdict == view.Applied {
-		c.retryAfterReconnect(g, d.Target, r.Event.Component)
+	if d, ok := r.Event.Data.(*journal.Watch); ok && result.Verdict == view.Applied {
+		c.retryAfterObservation(g, r.Event.Component, d)
 	}
 	c.leases.recordApplied(r, result)
 	if result.Component != nil {
 		c.wakeWriters(g, result.Component, r)
-	}
-}
-
-// retryAfterReconnect is called when a watch of a target has started again,
-// which shows that the target can be reached. Failed writes are repeated at
-// once instead of after their backoff, spread over a second.
-func (c *Core) retryAfterReconnect(g *view.Group, target, component string) {
-	spec := g.TargetSpec(target)
-	if spec == nil {
-		return
-	}
-
-	names := []string{component}
-	if component == "" {
-		names = slices.Sorted(maps.Keys(g.Components))
-	}
-	for _, name := range names {
-		w := c.writers[c.targetObjectFor(g, spec, name)]
-		if w != nil && w.failures > 0 && !w.keepBackoffOnReconnect {
-			delay := time.Duration(c.opts.Random.Int64N(int64(reconnectRetryJitter)))
-			w.retryBy(c.view.Time().Add(delay))
-		}
 	}
 }
 
@@ -563,11 +547,11 @@ func (c *Core) appendPolicies(now time.Time) {
 		if !configured && c.view.Group(name) == nil {
 			continue // it is forgotten
 		}
+		if c.lacksFile(c.view.Group(name)) {
+			continue
+		}
 		if !configured {
-			want.Policy = c.opts.Settings.Defaults
-			if g := c.view.Group(name); g != nil && g.AsksManaged {
-				want.Policy.Election = policy.Managed
-			}
+			want.Policy = c.defaultPolicy(c.view.Group(name))
 		}
 		targets := append([]journal.Target{}, want.Targets...)
 		data := &journal.Policy{
@@ -594,6 +578,15 @@ func (c *Core) appendPolicies(now time.Time) {
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		c.queueBatch(pendingBatch{group: name, groupVersion: basis}, events)
 	}
+}
+
+// defaultPolicy returns the policy of a group that the configuration does not list.
+func (c *Core) defaultPolicy(g *view.Group) policy.Policy {
+	p := c.opts.Settings.Defaults
+	if g.AsksManaged {
+		p.Election = policy.Managed
+	}
+	return p
 }
 
 // queueBatch makes the next Poll return a batch of events.

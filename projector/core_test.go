@@ -384,18 +384,6 @@ func TestNewerIntentEndsBackoff(t *testing.T) {
 	}
 }
 
-func TestPermanentErrorIsRetriedEveryFiveMinutes(t *testing.T) {
-	h := newHarness(t)
-	core := h.start(settings(configMap("cm")))
-	h.confirm("rest", "S1", "http://a")
-	h.finishPush(core, Receipt{}, fmt.Errorf("%w: 403", ErrPermanent))
-	require.True(t, h.target(core, "rest", "cm").Permanent)
-	h.advance(permanentRetryWait - 1)
-	require.Empty(t, core.writes)
-	h.advance(1)
-	require.Len(t, core.writes, 1)
-}
-
 func TestRetryAfterDelaysNewerIntents(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(configMap("cm")))
@@ -410,8 +398,7 @@ func TestRetryAfterDelaysNewerIntents(t *testing.T) {
 
 // TestWriteIsRetriedWhenTargetReturns has a target that was unreachable for
 // long. A new watch shows that it is back: failed writes are retried within a
-// second, not at the end of the backoff. Refused and throttled writes keep
-// their wait.
+// second, not at the end of the backoff. Throttled writes keep their wait.
 func TestWriteIsRetriedWhenTargetReturns(t *testing.T) {
 	for name, c := range map[string]struct {
 		target    journal.Target
@@ -423,7 +410,7 @@ func TestWriteIsRetriedWhenTargetReturns(t *testing.T) {
 		"object per component":     {journal.Target{Name: "cm", Kind: "test", Object: "{component}"}, "rest", ErrUnknownOutcome, true},
 		"gap of the whole target":  {journal.Target{Name: "cm", Kind: "test", Object: "{component}"}, "", errors.New("unreachable"), true},
 		"gap of another component": {journal.Target{Name: "cm", Kind: "test", Object: "{component}"}, "other", errors.New("unreachable"), false},
-		"refused write":            {configMap("cm"), "", fmt.Errorf("%w: 403", ErrPermanent), false},
+		"refused write":            {configMap("cm"), "", fmt.Errorf("%w: 403", ErrPermanent), true},
 		"throttled write":          {configMap("cm"), "", &RetryAfter{After: time.Minute, Err: errors.New("429")}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/lib/retry"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -109,9 +108,6 @@ func (p *Projector) observedTargets() map[observedTarget]journal.Target {
 // observe watches one target and appends its observations to the journal, until
 // ctx ends.
 func (p *Projector) observe(ctx context.Context, group string, spec journal.Target) {
-	backend, _, _ := strings.Cut(spec.Kind, "/")
-	source := journal.RoleObserver.Source(p.cfg.Instance + "/" + backend)
-
 	// If another system runs the election, its leaders also become terms.
 	var terms *observedTerms
 	if spec.Observe {
@@ -131,31 +127,48 @@ func (p *Projector) observe(ctx context.Context, group string, spec journal.Targ
 			_, restarted := started.LoadOrStore(o.Component, true)
 			p.anomalies.logGap(group, spec.Name, o, !restarted, time.Now())
 		}
-		err := p.reportObservation(ctx, source, group, spec.Name, o)
+		err := p.reportObservation(ctx, group, &spec, Reading{Observation: o})
 		if err != nil || terms == nil {
 			return err
 		}
 		return terms.record(ctx, o)
 	}
 
-	for ctx.Err() == nil {
-		target, err := p.targets.get(group, spec)
-		if err == nil {
-			if e, ok := target.(Expecter); ok && spec.Guarded {
-				e.Expect(p.expectedComponents(group, spec))
-			}
-			err = target.Watch(ctx, report)
+	// Watch retries backend failures by itself, so an error is likely to recur.
+	logged := ""
+	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
+		err := errWatchRestarted
+		for errors.Is(err, errWatchRestarted) && ctx.Err() == nil {
+			err = p.watch(ctx, group, spec, report)
 		}
-		if ctx.Err() != nil {
-			return
+		if text := fmt.Sprint(err); ctx.Err() == nil && text != logged {
+			logged = text
+			p.cfg.Logger.Error("failed to watch a target", "group", group, "target", spec.Name, "error", err)
 		}
-
-		// Watch retries backend failures by itself, so this error is unlikely
-		// to go away soon.
-		p.cfg.Logger.Error("failed to watch a target",
-			"group", group, "target", spec.Name, "error", err)
-		sleep.For(ctx, permanentRetryWait)
 	}
+}
+
+var errWatchRestarted = errors.New("the watch is to start again")
+
+// watch runs one watch, which a comparison ends if it has missed a change.
+func (p *Projector) watch(ctx context.Context, group string, spec journal.Target, report func(Observation) error) error {
+	target, err := p.connect(group, spec)
+	if err != nil {
+		return err
+	}
+	if e, ok := target.(Expecter); ok && spec.Guarded {
+		e.Expect(p.expectedComponents(group, spec))
+	}
+
+	ctx, restart := context.WithCancel(ctx)
+	defer restart()
+	key := targetKey{group, spec.Name}
+	p.runningWatches.Store(key, &restart)
+	defer p.runningWatches.CompareAndDelete(key, &restart)
+	if err = target.Watch(ctx, report); ctx.Err() != nil {
+		return errWatchRestarted
+	}
+	return err
 }
 
 // expectedComponents returns the components that should have an entry in a
@@ -181,23 +194,24 @@ func (p *Projector) expectedComponents(group string, spec journal.Target) []stri
 // the observation is stored or ctx ends. It drops an observation that is not a
 // valid event, for example because of the component's name: an error would end
 // the watch of all components.
-func (p *Projector) reportObservation(
-	ctx context.Context, source, group, target string, o Observation,
-) error {
-	if p.isLeftover(group, &o) {
+func (p *Projector) reportObservation(ctx context.Context, group string, spec *journal.Target, o Reading) error {
+	if p.isLeftover(group, &o.Observation) {
 		return nil
 	}
 	id, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("no id for an observation: %w", err)
 	}
+	backend, _, _ := strings.Cut(spec.Kind, "/")
+	data := o.toEventData(spec.Name)
+	data.Reason = o.Error
 	event := journal.Event{
 		ID:        id.String(),
-		Source:    source,
+		Source:    journal.RoleObserver.Source(p.cfg.Instance + "/" + backend),
 		Group:     group,
 		Component: o.Component,
 		Time:      time.Now().UTC(),
-		Data:      o.toEventData(target),
+		Data:      data,
 	}
 
 	if err = event.Validate(); err == nil {
@@ -208,7 +222,7 @@ func (p *Projector) reportObservation(
 	}
 
 	p.cfg.Logger.Warn("invalid observation dropped",
-		"group", group, "target", target, "component", o.Component, "error", err)
+		"group", group, "target", spec.Name, "component", o.Component, "error", err)
 	return nil
 }
 

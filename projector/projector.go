@@ -1,12 +1,14 @@
 package projector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -58,7 +60,8 @@ type Config struct {
 	// no bucket is written.
 	Leaders Leaders
 
-	// ScanLeaders reads that bucket after a takeover. If it is nil, each key is read by itself.
+	// ScanLeaders reads that bucket after a takeover or a reload, and if a key is wrong.
+	// If it is nil, each key is read by itself.
 	ScanLeaders ScanLeaders
 
 	// ForgetAfter returns the time of rule Forget. It must be nil or return 0 while a client
@@ -76,6 +79,14 @@ type Config struct {
 	Alive Heartbeats
 
 	Settings Settings
+
+	// WithoutFile states that no configuration file was given. A group that has had targets
+	// or a managed election from one then keeps its policy, and its targets fail.
+	WithoutFile bool
+
+	// CompareEvery is the shortest time between two comparisons of an object with the view.
+	// The default is 20 s. At most 80 objects are read in that time, and 80 keys of the bucket.
+	CompareEvery time.Duration
 
 	// Observers find elections of other systems. They run while this
 	// instance acts.
@@ -164,6 +175,9 @@ type Projector struct {
 	unstored     unstoredBatches
 	drops        keyDrops
 
+	runningWatches sync.Map    // targetKey to the *context.CancelFunc that makes its watch start again
+	isBucketWrong  atomic.Bool // see [Projector.IsBucketWrong]
+
 	// mu protects the fields up to logEndAtStart. Only the loop changes the
 	// core.
 	mu                 sync.RWMutex
@@ -198,15 +212,19 @@ func New(cfg Config) (*Projector, error) {
 		return nil, err
 	}
 
+	cfg.CompareEvery = cmp.Or(cfg.CompareEvery, defaultCompareEvery)
 	targets := newTargetCache(cfg.Connect)
 	core := NewCore(Options{
-		Instance:     cfg.Instance,
-		Settings:     cfg.Settings,
-		View:         cfg.View,
-		Leaders:      cfg.Leaders != nil,
-		Random:       rand.New(rand.NewPCG(cfg.Seed, 0)),
-		PerComponent: targets.perComponent,
+		Instance: cfg.Instance,
+		Settings: cfg.Settings,
+		View:     cfg.View,
+		Leaders:  cfg.Leaders != nil,
+		Random:   rand.New(rand.NewPCG(cfg.Seed, 0)),
 	})
+	core.withoutFile = cfg.WithoutFile
+	core.opts.PerComponent = func(group string, spec journal.Target) bool {
+		return !core.isSuspended(group, spec) && targets.perComponent(group, spec)
+	}
 
 	p := &Projector{
 		cfg:           cfg,
@@ -342,6 +360,9 @@ func (p *Projector) Run(ctx context.Context) error {
 	p.spawn(func() { cancel(p.followLog(ctx, records)) })
 	p.spawn(func() { p.contendForLease(ctx, logEnd) })
 	p.spawn(func() { p.dropKeys(ctx) })
+	if p.HasBuiltIn() {
+		p.spawn(func() { p.reconcileBucket(ctx) })
+	}
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
 		p.spawn(func() { p.recordLapses(ctx) })
@@ -446,6 +467,9 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 			}
 		case s := <-p.settings:
 			p.withLock(func() { p.core.Configure(s) })
+			if acting := scope.ctx; scope.active && p.cfg.ScanLeaders != nil {
+				p.spawn(func() { p.scanBucket(acting) })
+			}
 		case <-timer.C:
 		case <-ctx.Done():
 			return
@@ -474,7 +498,7 @@ func (p *Projector) drainCallbacks() {
 }
 
 // apply applies records to the core. After it has unlocked the view, it logs
-// their anomalies, and the end of a managed election.
+// their anomalies, and what their policies have removed.
 func (p *Projector) apply(acting context.Context, batch []journal.Record) {
 	for _, log := range p.applyAndNotify(acting, batch) {
 		log()
@@ -495,19 +519,19 @@ func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Recor
 	for i := range batch {
 		r := &batch[i]
 		_, isPolicy := r.Event.Data.(*journal.Policy)
-		endsManaged := isPolicy && p.isManaged(r.Event.Group)
+		var duties []string
+		if isPolicy {
+			duties = p.duties(r.Event.Group)
+		}
 		superseded := p.openReportedTerm(r)
 		result := p.core.Apply(r)
 		if superseded != nil && result.Verdict == view.Applied {
 			p.spawn(func() { p.dateKill(acting, superseded) })
 		}
-		endsManaged = endsManaged && !p.isManaged(r.Event.Group)
 		if p.core.Active() {
 			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)
 			logCalls = append(logCalls, messages...)
-			if endsManaged {
-				logCalls = append(logCalls, func() { p.logEndOfManagedElection(r) })
-			}
+			logCalls = append(logCalls, p.warnOfEndedDuties(r, duties)...)
 		}
 		p.verdicts.add(r.Sequence, result)
 		p.noteLateStops(r, result)
@@ -536,14 +560,6 @@ func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Recor
 func (p *Projector) isManaged(group string) bool {
 	g := p.core.View().Group(group)
 	return g != nil && g.Policy.Election == policy.Managed
-}
-
-// logEndOfManagedElection warns of a policy record after which no lease expires
-// and nobody is elected. A start without the configuration file writes one.
-func (p *Projector) logEndOfManagedElection(r *journal.Record) {
-	p.cfg.Logger.Warn("the group's election is no longer managed; "+
-		"if that is a mistake, start journald with its configuration file",
-		"group", r.Event.Group, "sequence", r.Sequence)
 }
 
 // unreadableCount returns the number of records that this version of journald
@@ -602,7 +618,9 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	ctx, tookOver := scope.update(active)
 	if tookOver {
 		p.pushFailures.reset()
+		p.logMissingFile()
 		p.runObservers(ctx)
+		p.spawn(func() { p.reconcileTargets(ctx) })
 		if p.cfg.Discover != nil {
 			p.spawn(func() { p.discover(ctx) })
 		}
@@ -765,7 +783,7 @@ func (p *Projector) write(ctx context.Context, push Push) (Receipt, error) {
 	if push.Object.Target == "" {
 		return p.cfg.Leaders(push.Object.Group).Push(ctx, push.Document)
 	}
-	target, err := p.targets.get(push.Object.Group, push.Spec)
+	target, err := p.connect(push.Object.Group, push.Spec)
 	if err != nil {
 		return Receipt{}, fmt.Errorf("%w: %w", ErrPermanent, err)
 	}

@@ -146,7 +146,7 @@ func (l *pushFailureLog) logFailure(
 	failure.attempts++
 
 	log := withComponent(logger, component).Debug
-	firstOfKind := target.setKind(failure, failureKindOf(err))
+	firstOfKind := target.setKind(failure, failureKindOf(err.Error()))
 	if firstOfKind {
 		log = withComponent(logger, component).Warn
 	}
@@ -216,13 +216,13 @@ func (l *pushFailureLog) logRecovery(
 
 // failureKindOf returns the text of an error without its digits. Otherwise the
 // same failure would look different because of ports and revisions.
-func failureKindOf(err error) string {
+func failureKindOf(text string) string {
 	return strings.Map(func(r rune) rune {
 		if '0' <= r && r <= '9' {
 			return -1
 		}
 		return r
-	}, shortErrorText(err.Error()))
+	}, shortErrorText(text))
 }
 
 // targetName returns the name of a target for log messages.

@@ -51,7 +51,7 @@ func (c *Core) queuePushRecords(
 		}
 
 		p := c.newPushRecord(w, name, failure)
-		if p == nil {
+		if p == nil || (!rejected && c.repeatsRefusal(w.object.Group, name, p, now)) {
 			continue
 		}
 		p.Revision = receipt.Revision
@@ -73,6 +73,21 @@ func (c *Core) queuePushRecords(
 	}
 	c.queueBatch(pendingBatch{writer: w}, events)
 	return true
+}
+
+// refusalRecordInterval is the time between two records of the same refusal. It
+// may last for weeks, and a record of each attempt would fill the journal.
+const refusalRecordInterval = 5 * time.Minute
+
+// repeatsRefusal reports whether the view knows all that p would tell it.
+func (c *Core) repeatsRefusal(group, component string, p *journal.Push, now time.Time) bool {
+	if !p.Permanent || p.Attempt == 1 {
+		return false
+	}
+	t := c.view.Component(group, component).Targets[p.Target]
+	hasItsState := t.State == view.Failing || (t.Due && p.Outcome == journal.Unknown)
+	isKnown := hasItsState && failureKindOf(t.Error) == failureKindOf(p.Error)
+	return isKnown && now.Sub(t.FailedAt) < refusalRecordInterval
 }
 
 // componentsNeedingPushRecord returns the sorted names of the components that

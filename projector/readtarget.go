@@ -77,7 +77,7 @@ func (p *Projector) targetByName(group, name string) (Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.targets.get(group, spec)
+	return p.connect(group, spec)
 }
 
 // readEachObject fills in readings from a target that has one object per

@@ -101,7 +101,7 @@ func (d *Document) RejectAll(reason error) Receipt {
 type Receipt struct {
 	// Revision is the revision of the object after the push. If the push
 	// has failed with [ErrSuperseded], it is the revision that shows the
-	// higher sequence.
+	// higher sequence. It is also set if the backend has altered the write.
 	Revision uint64
 
 	// Changed has the components with entries that were written, sorted. It
@@ -142,6 +142,9 @@ type Observation struct {
 	// removed.
 	Renewed bool
 
+	// Writer is the other client that has set the entry, if the backend tells it.
+	Writer string
+
 	// Outdated asks for another push, because the object also depends on something
 	// that the journal does not know. Only Component counts, and nothing is recorded.
 	Outdated bool
@@ -160,6 +163,10 @@ func (o *Observation) toEventData(target string) *journal.Watch {
 		Participants: o.Participants,
 		Gap:          o.Gap,
 		Renewed:      o.Renewed,
+		Writer:       shortErrorText(o.Writer),
+	}
+	if !o.Gap {
+		d.Revision = max(d.Revision, 1) // an empty backend is at 0, which means "not known" in the view
 	}
 	d.Fit()
 	return d
@@ -243,7 +250,8 @@ var (
 	ErrUnknownOutcome = errors.New("the outcome of the write is unknown")
 
 	// ErrPermanent means that the write will fail until somebody changes
-	// the configuration or the backend. Nothing was written.
+	// the configuration or the backend. Nothing was written, unless the error
+	// also wraps ErrUnknownOutcome, as for a write that the backend has altered.
 	ErrPermanent = errors.New("the write is refused")
 )
 

@@ -71,10 +71,13 @@ type writer struct {
 	// leader info has to wait too.
 	throttled bool
 
-	// keepBackoffOnReconnect prevents an early retry when the target becomes
-	// reachable again. It is set after a permanent error, and if the backend
-	// has stated when to retry.
-	keepBackoffOnReconnect bool
+	// refused is set if the last write has failed with a permanent error.
+	// refusedRevision is the revision in its receipt.
+	refused         bool
+	refusedRevision uint64
+
+	repairs  int       // writes in a row that have undone a change by somebody else
+	repairAt time.Time // earliest start of the next one
 
 	pushID           uint64    // ID of the running write
 	document         *Document // document of the running or last write
@@ -98,22 +101,6 @@ const (
 	writerAwaitingLogEnd
 	writerWriting
 	writerRecordingPush
-)
-
-// Delays before a failed write to a target is retried.
-const (
-	minRetryWait       = time.Second
-	maxRetryWait       = 30 * time.Second
-	permanentRetryWait = 5 * time.Minute
-
-	// Somebody else has changed the object at the same time, so try again
-	// soon.
-	minConflictWait = 20 * time.Millisecond
-	maxConflictWait = time.Second
-
-	// When a target can be reached again, the retries of its objects are
-	// spread over reconnectRetryJitter.
-	reconnectRetryJitter = time.Second
 )
 
 // Maximum number of concurrent writes to a target, and to the built-in
@@ -166,6 +153,13 @@ func (c *Core) verifyObject(o Object, shown *view.Component) *writer {
 		c.writerQueues[o.Target].Update(w)
 	}
 	return w
+}
+
+// verifyAfresh is verifyObject without the target's cache, and without a backoff.
+func (c *Core) verifyAfresh(o Object, shown *view.Component) {
+	w := c.verifyObject(o, shown)
+	w.bypassCache = true
+	w.resetBackoff()
 }
 
 // wakeWriter makes a writer check its object, and returns it.
@@ -271,25 +265,20 @@ func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
 
 	doc, due, dueAt := c.buildDocument(w, now)
 	needsWrite := len(due) > 0 || w.mustVerifyObject
+	backoffEnd := c.backoffEnd(w, doc, due)
 	switch {
 	case doc == nil, !needsWrite && dueAt.IsZero():
 		c.makeWriterIdle(w)
 	case !needsWrite:
 		c.sleepUntilRetry(w, dueAt)
-	case w.mustBackOff(doc, now):
-		c.sleepUntilRetry(w, w.retryAt)
+	case backoffEnd.After(now):
+		c.sleepUntilRetry(w, backoffEnd)
 	case w.needsLogEnd:
 		w.state = writerAwaitingLogEnd
 		c.writersNeedingLogEnd = append(c.writersNeedingLogEnd, w)
 	default:
 		c.startWrite(w, doc, due, work)
 	}
-}
-
-// mustBackOff reports whether the write of doc has to wait for w.retryAt. Newer
-// leader info skips the backoff, unless the backend has asked for the pause.
-func (w *writer) mustBackOff(doc *Document, now time.Time) bool {
-	return w.retryAt.After(now) && (w.throttled || !w.hasNewerIntent(doc))
 }
 
 // handleTargetLayoutChange is called for a writer after a change of the policy.
@@ -308,10 +297,10 @@ func (c *Core) handleTargetLayoutChange(o Object) bool {
 }
 
 // makeWriterIdle makes a writer idle. It removes the writer, unless that has to
-// remember a rejected entry or an election.
+// remember a rejected entry, an election or a repair.
 func (c *Core) makeWriterIdle(w *writer) {
 	w.state = writerIdle
-	if len(w.rejectedIntents) == 0 && w.lastReelectionCause.IsZero() {
+	if len(w.rejectedIntents) == 0 && w.lastReelectionCause.IsZero() && w.repairs == 0 {
 		delete(c.writers, w.object)
 	}
 }
@@ -332,7 +321,7 @@ func (w *writer) hasNewerIntent(doc *Document) bool {
 func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 	doc.Fresh = doc.Fresh || w.bypassCache
 	if w.hasNewerIntent(doc) {
-		w.failures = 0
+		w.resetBackoff()
 	}
 
 	c.nextID++
@@ -377,6 +366,10 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	c.writesInFlight[o.Target]--
 
 	w.updateRetryState(err)
+	w.refused, w.refusedRevision = errors.Is(err, ErrPermanent), receipt.Revision
+	if receipt.Wrote && c.isRepair(o, w.componentsToPush) {
+		w.countRepair(now, c.opts.jitter)
+	}
 	wait := retryWait(w.failures, err, c.opts.jitter)
 	if err == nil && !receipt.Wrote {
 		// If the view still asks for a push after one that found nothing to
@@ -408,66 +401,6 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 		return
 	}
 	c.enqueueWriter(w)
-}
-
-// updateRetryState prepares the next write according to the error of the last
-// one.
-func (w *writer) updateRetryState(err error) {
-	if err == nil || errors.Is(err, ErrSuperseded) {
-		// A higher fence is a definite answer and needs no backoff, but it
-		// shows that another client has written the object.
-		w.bypassCache = w.bypassCache || err != nil
-		w.failures = 0
-		return
-	}
-
-	w.failures++
-	w.bypassCache = true
-	w.needsLogEnd = true
-
-	// A push without new leader info only verifies the object, as after a
-	// takeover. The view does not ask for such a push again when it fails, so
-	// the writer schedules the retry itself.
-	w.mustVerifyObject = w.mustVerifyObject || len(w.componentsToPush) == 0
-	_, w.throttled = errors.AsType[*RetryAfter](err)
-	w.keepBackoffOnReconnect = w.throttled || errors.Is(err, ErrPermanent)
-}
-
-// retryWait returns the time until the next write after this number of failed
-// ones in a row. The last one failed with err.
-func retryWait(failures int, err error, jitter func(time.Duration) time.Duration) time.Duration {
-	doublings := min(failures-1, 10)
-	switch {
-	case failures == 0:
-		return 0
-	case errors.Is(err, ErrPermanent):
-		return permanentRetryWait
-	case errors.Is(err, ErrConflict) && failures == 1:
-		return 0 // read the object and compare again, at once
-	case errors.Is(err, ErrConflict):
-		return jitter(min(minConflictWait<<doublings, maxConflictWait))
-	}
-
-	wait := jitter(min(minRetryWait<<doublings, maxRetryWait))
-	if throttled, ok := errors.AsType[*RetryAfter](err); ok {
-		return max(wait, throttled.After)
-	}
-	return wait
-}
-
-// jitter returns a random duration between half of d and d, so that writes that
-// failed together are not repeated together.
-func (o *Options) jitter(d time.Duration) time.Duration {
-	return d/2 + time.Duration(o.Random.Int64N(int64(d/2)+1))
-}
-
-// retryBy makes the next attempt happen at this time or earlier, and resets the
-// backoff. If the running write fails, the minimum wait follows.
-func (w *writer) retryBy(at time.Time) {
-	w.failures = 0
-	if w.retryAt.After(at) {
-		w.retryAt = at
-	}
 }
 
 // rememberRejected remembers entries that the target can't store, so that they

@@ -199,6 +199,7 @@ func TestWriterTakesALockOnceForEachYield(t *testing.T) {
 	require.Equal(t, "rest", h.finishPush(core, Receipt{}, ErrPermanent).Object.Component, "also if the target can't be connected")
 	core.opts.PerComponent = connected
 	h.advance(2 * time.Minute)
+	h.finishPush(core, Receipt{}, ErrPermanent)
 	require.Empty(t, core.writes)
 
 	transfer("second")

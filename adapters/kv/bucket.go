@@ -47,6 +47,7 @@ type Options struct {
 // it can commit many keys in one atomic batch. It is safe for concurrent use.
 type Bucket struct {
 	js     jetstream.JetStream
+	opts   Options
 	stream jetstream.Stream
 	writer *batchWriter
 
@@ -72,7 +73,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 		return nil, fmt.Errorf("open the key-value bucket %s: %w", Name, err)
 	}
 
-	b := &Bucket{js: js, stream: stream, keys: map[string]entry{}}
+	b := &Bucket{js: js, opts: opts, stream: stream, keys: map[string]entry{}}
 	b.writer = newBatchWriter(js, stream.CachedInfo().Config.AllowAtomicPublish, opts.Logger)
 	return b, nil
 }

@@ -20,6 +20,7 @@ const (
 var errScanStalled = errors.New("the server has stopped sending its keys")
 
 // Scan implements [projector.ScanLeaders]. It needs one consumer in place of a request for each key.
+// If the bucket was deleted, Scan creates it again.
 func (b *Bucket) Scan(ctx context.Context, visit func([]projector.StoredEntry)) error {
 	if err := b.scan(ctx, visit); err != nil {
 		return fmt.Errorf("scan the bucket %s: %w", Name, err)
@@ -34,6 +35,11 @@ func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) 
 	defer stalled.Stop()
 
 	bucket, err := b.js.KeyValue(ctx, Name)
+	if errors.Is(err, jetstream.ErrBucketNotFound) {
+		b.opts.Logger.WarnContext(ctx, "the bucket of leaders is gone, and is created again")
+		_, err = openStream(ctx, b.js, streamConfig(b.opts))
+		return err
+	}
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func areas() []area {
 		{"yields", "view", `^yields\.go$`, `Stories/^(yields|orders|silence|managed)|IgnoredYield|MustYield|YieldR|YieldWaits`},
 		{"elections", "view", `^elections\.go$`, `Stories/managed|ElectedSession|^TestElection|FirstElection|LockDelay`},
 		{"tracker", "internal/tracker", `\.go$`, `.`},
-		{"writer", "projector", `^writer\.go$`,
+		{"writer", "projector", `^(writer|backoff)\.go$`,
 			`Push|Writ|Retr|Backoff|Object|Rejected|Drift|TakeoverVerif|Compared|ReadBack|Superseded|Bucket|EarlierTakeover`},
 	}
 }
