@@ -85,6 +85,10 @@ func (h *eventHandler) handleEvent(v *objectVersion) {
 	}
 
 	isOwnWrite := h.object.cacheWatched(v, current)
+	if component := h.object.refused.Load(); component != nil && !isOwnWrite && current.equal(before) {
+		// It may now have the label that a policy demands, for example.
+		h.report(projector.Observation{Component: *component, Outdated: true})
+	}
 	if isOwnWrite || current.equal(before) {
 		return
 	}
@@ -135,5 +139,5 @@ func (h *eventHandler) reportComponent(component string, l leadership) {
 	if h.object.target.spec.Guarded {
 		h.lock.recordReport(component, l, h.object.hasRecordedLeader(component))
 	}
-	h.report(l.observation(component))
+	h.report(h.object.observationWithWriter(&l, component))
 }

@@ -32,9 +32,6 @@ const (
 // server ends the watch normally, the next watch continues at the last
 // revision, without a gap. After any other end (410 Gone, a lost connection, an
 // error) the informer lists the object again.
-//
-// It doesn't list the object periodically. This would only help if the API
-// server did not send an event on an open watch.
 type informer struct {
 	resource
 	references int // number of users; guarded by informerSet.mu
@@ -87,12 +84,13 @@ func (s *informerSet) acquire(ctx context.Context, r resource) *informer {
 	return i
 }
 
-// release stops the informer if nobody else uses it, and waits for its end.
+// release stops the informer if nobody else uses it, and waits for its end. In
+// any case it gets no new users, since this one may have left for a missed event.
 func (s *informerSet) release(i *informer) {
 	s.mu.Lock()
 	i.references--
 	last := i.references == 0
-	if last {
+	if s.byObject[i.resource] == i {
 		delete(s.byObject, i.resource)
 	}
 	s.mu.Unlock()

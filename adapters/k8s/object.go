@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/leadership-journal/journald/journal"
@@ -33,6 +35,8 @@ type object struct {
 	reader    entryReader
 	layout    layout // layout for writing; nil if journald never writes the object
 	subject   string // its SubjectAnnotation
+
+	refused atomic.Pointer[string] // a component of the last push, if that was refused
 
 	mu           sync.Mutex
 	cached       *objectVersion  // newest known version; nil if unknown
@@ -225,6 +229,8 @@ type leadership struct {
 	since   time.Time                      // see projector.Observation.Since
 	entries map[string]*journal.LeaderInfo // leaders by component; must not be changed
 	data    jsontext.Value                 // raw data of a ConfigMap
+
+	managers func() []metav1.ManagedFieldsEntry // nil for another system's object
 }
 
 func (o *object) leadershipIn(v *objectVersion) leadership {
@@ -240,6 +246,9 @@ func (o *object) leadershipAfter(before leadership, v *objectVersion) leadership
 		sequence:   v.fence(),
 		lockRecord: o.lockRecord(v),
 		isElection: o.target.spec.Kind == Election,
+	}
+	if !o.observeOnly {
+		l.managers = lazyManagers(v.raw)
 	}
 	if l.isElection {
 		if lock, _ := v.Lock(o.kind.wire); lock.Holder == projector.Reelection {

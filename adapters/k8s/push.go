@@ -32,7 +32,17 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 		return o.reelect(ctx, doc)
 	}
 
-	o.expect(slices.Collect(maps.Keys(doc.Entries))...)
+	components := slices.Collect(maps.Keys(doc.Entries))
+	o.expect(components...)
+	o.refused.Store(nil)
+	receipt, err := o.publish(ctx, doc)
+	if errors.Is(err, projector.ErrPermanent) && len(components) > 0 {
+		o.refused.Store(&components[0])
+	}
+	return receipt, err
+}
+
+func (o *object) publish(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	base, err := o.latest(ctx, doc.Fresh)
 	if err != nil {
 		return projector.Receipt{}, err
@@ -53,6 +63,9 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	written, err := o.replace(ctx, base, p.nextObject())
 	if err != nil {
 		return projector.Receipt{}, err
+	}
+	if err := p.checkStored(written); err != nil {
+		return projector.Receipt{Revision: written.revision}, fmt.Errorf("%s: %w", &o.resource, err)
 	}
 	return projector.Receipt{
 		Revision: written.revision,
@@ -120,6 +133,34 @@ func (p *plan) checkWritable() error {
 	if subject != "" && subject != o.subject {
 		return fmt.Errorf("%w: it shows %s already, and can't show %s too",
 			projector.ErrPermanent, subject, o.subject)
+	}
+	return nil
+}
+
+// alteredError names the part of a write that admission has changed. The write has
+// had an effect, and another one would fare the same.
+type alteredError string
+
+func (e alteredError) Error() string {
+	return "a mutating webhook or policy alters " + string(e) + " on each write: exempt this object from it"
+}
+
+func (alteredError) Unwrap() []error {
+	return []error{projector.ErrPermanent, projector.ErrUnknownOutcome}
+}
+
+// checkStored compares the API server's answer to a write with what was sent.
+func (p *plan) checkStored(written *objectVersion) error {
+	if written.fence() != p.doc.Sequence {
+		return alteredError("the annotation " + SequenceAnnotation)
+	}
+	if err := written.decodeWhole(p.object.kind); err != nil {
+		return fmt.Errorf("%w: %w", projector.ErrUnknownOutcome, err)
+	}
+	for _, component := range p.changed {
+		if e := p.doc.Entries[component]; !p.object.layout.shows(written.whole, component, &e) {
+			return alteredError("the entry of " + component)
+		}
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 			l = o.leadershipIn(v)
 			fetched[o.component] = l
 		}
-		observations = append(observations, l.observation(component))
+		observations = append(observations, o.observationWithWriter(&l, component))
 	}
 	return observations, nil
 }

@@ -78,3 +78,17 @@ func TestFailingWebhook(t *testing.T) {
 		require.NotErrorIs(t, err, class)
 	}
 }
+
+func TestAnyChangeOfARefusingObjectAsksForAPush(t *testing.T) {
+	w := newWorkspace(t)
+	target := connect(t, w.config, w.flink())
+	w.push(target, oneLeader(7, 0))
+	w.patch("leaders", `{"immutable": true}`)
+	obs := observe(t, target)
+	obs.address("restserver", "http://jm-0:8081")
+	_, err := target.Push(t.Context(), oneLeader(8, 1))
+	require.ErrorIs(t, err, projector.ErrPermanent)
+
+	w.patch("leaders", `{"metadata": {"labels": {"team": "shop"}}}`)
+	require.Equal(t, projector.Observation{Component: "restserver", Outdated: true}, obs.next())
+}

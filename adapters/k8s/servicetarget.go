@@ -90,6 +90,9 @@ func (s *serviceState) observation(component string) projector.Observation {
 		if o.Sequence = min(o.Sequence, fence); !entry.Equal(o.Entry) {
 			o.Entry = nil
 		}
+		if slice := s.own[family]; slice != nil && o.Writer == "" {
+			o.Writer = otherManager(slice.ManagedFields, "endpoints", "ports", SessionAnnotation, AddressAnnotation)
+		}
 	}
 	return o
 }
