@@ -231,6 +231,7 @@ func (c *checker) zookeeper() {
 		"is missing; with acl: digest it is a file with user:password")
 	c.require("zookeeper.credentials", z.ACL == DigestACL || z.Credentials == "",
 		"goes together with acl: digest")
+	c.require("zookeeper.tls.key", (z.TLS.Key == "") == (z.TLS.Cert == ""), "goes together with zookeeper.tls.cert")
 }
 
 // policy validates the election policy at key.

@@ -173,6 +173,8 @@ type ZooKeeper struct {
 	// Credentials is the path of a file with user:password. It is needed
 	// for DigestACL.
 	Credentials string `json:"credentials"`
+	// TLS is used if one of its files is set.
+	TLS TLS `json:"tls"`
 }
 
 // Permissions of the ZooKeeper nodes that journald creates. Everybody can read

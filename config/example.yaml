@@ -83,6 +83,7 @@ nats:
 #   acl: open                   # of new nodes. Or digest: only the user below can change them; everybody can read them. A parent that
 #                               # was there before may still let others delete them
 #   credentials: ""             # file with user:password, for digest
+#   tls: {ca: "", cert: "", key: ""} # PEM files; with any of them, servers must name the secureClientPort
 
 # Systems whose elections journald finds by itself and records, without writing to them. Without settings it observes all of
 # Kubernetes: every Lease, and the ConfigMaps and Endpoints with the lock of an election. `journald observe rights` prints the

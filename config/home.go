@@ -19,7 +19,7 @@ func (c *Config) expandHome() error {
 		&c.TLS.Cert, &c.TLS.Key, &c.TLS.ClientCA,
 		&c.Auth.Tokens, &c.Auth.OIDC.CA, &c.Auth.OIDC.ClientSecretFile,
 	}
-	for _, t := range []*TLS{&c.NATS.TLS, &c.Observe.Etcd.TLS, &c.Observe.Consul.TLS, &c.Observe.Patroni.TLS} {
+	for _, t := range []*TLS{&c.NATS.TLS, &c.ZooKeeper.TLS, &c.Observe.Etcd.TLS, &c.Observe.Consul.TLS, &c.Observe.Patroni.TLS} {
 		paths = append(paths, &t.CA, &t.Cert, &t.Key)
 	}
 	for i := range c.Notifications.Receivers {

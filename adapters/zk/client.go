@@ -2,13 +2,12 @@ package zk
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
 	"sync"
 	"time"
-
-	gozk "github.com/go-zookeeper/zk"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -35,8 +34,16 @@ type Options struct {
 	// everybody can change them.
 	Digest string
 
-	// Resync is the interval at which all nodes are read again, in case an
-	// event was missed. The default is 5 minutes.
+	// CurrentDigest returns the digest that replaces Digest. It is called every
+	// second, and may be nil.
+	CurrentDigest func() string
+
+	// TLS encrypts the connections. It may be nil.
+	TLS *tls.Config
+
+	// Resync has no effect.
+	//
+	// Deprecated: the projector finds missed events, see [projector.Config.CompareEvery].
 	Resync time.Duration
 
 	Logger *slog.Logger // required
@@ -49,10 +56,7 @@ type Options struct {
 	Wrap func(ctx context.Context, write func(ctx context.Context) error) error
 }
 
-const (
-	defaultSessionTimeout = 10 * time.Second
-	defaultResyncInterval = 5 * time.Minute
-)
+const defaultSessionTimeout = 10 * time.Second
 
 // Client publishes and watches leaders in a ZooKeeper ensemble. All its targets
 // share one session, which a background goroutine replaces whenever the
@@ -64,7 +68,10 @@ type Client struct {
 	opts    Options
 	servers []string
 	chroot  string // common prefix of all paths; "" if there is none
-	acl     []gozk.ACL
+
+	// digests has all that were in use, since a znode keeps the ACL with which it
+	// was created. Only keepConnected uses it.
+	digests []string
 
 	cancel context.CancelFunc
 	closed chan struct{} // closed when the last connection has ended
@@ -79,8 +86,8 @@ func (opts *Options) setDefaults() {
 	if opts.SessionTimeout == 0 {
 		opts.SessionTimeout = defaultSessionTimeout
 	}
-	if opts.Resync == 0 {
-		opts.Resync = defaultResyncInterval
+	if opts.CurrentDigest == nil {
+		opts.CurrentDigest = func() string { return opts.Digest }
 	}
 	if opts.Dial == nil {
 		opts.Dial = func(ctx context.Context, server string) (net.Conn, error) {
@@ -101,8 +108,7 @@ func NewClient(ctx context.Context, opts Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	acl, err := newACL(opts.Digest)
-	if err != nil {
+	if _, err := newACL(opts.Digest); err != nil {
 		return nil, err
 	}
 	opts.setDefaults()
@@ -112,7 +118,6 @@ func NewClient(ctx context.Context, opts Options) (*Client, error) {
 		opts:       opts,
 		servers:    servers,
 		chroot:     chroot,
-		acl:        acl,
 		cancel:     cancel,
 		closed:     make(chan struct{}),
 		connection: newConnection(nil, nil),

@@ -143,17 +143,22 @@ func (c *Client) keepConnected(ctx context.Context) {
 }
 
 // useSessionUntilLost makes a session the current one, until its connection is
-// lost.
+// lost or its digest is replaced.
 func (c *Client) useSessionUntilLost(ctx context.Context, s *session) {
 	c.setConnection(s, nil)
-	select {
-	case <-s.ctx.Done():
-		c.opts.Logger.Warn("connection to ZooKeeper lost",
-			"server", s.server, "error", context.Cause(s.ctx))
-	case <-ctx.Done():
+	defer s.close()
+	defer c.setConnection(nil, nil)
+	for c.opts.CurrentDigest() == s.digest {
+		select {
+		case <-s.ctx.Done():
+			c.opts.Logger.Warn("connection to ZooKeeper lost",
+				"server", s.server, "error", context.Cause(s.ctx))
+			return
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second):
+		}
 	}
-	c.setConnection(nil, nil)
-	s.close()
 }
 
 // connectToAnyServer tries to connect to each server once, in a random order,

@@ -141,17 +141,30 @@ func (s *session) syncWithLeader(ctx context.Context) error {
 func (s *session) missingNodeRevision(ctx context.Context, name string) (uint64, error) {
 	for {
 		name = path.Dir(name)
-		zxid, err := runRequest(ctx, s, func(conn *gozk.Conn) (uint64, error) {
-			exists, stat, err := conn.Exists(name)
-			if err != nil || !exists {
-				return 0, err
-			}
+		stat, err := s.statAncestor(ctx, name)
+		if stat != nil {
 			return uint64(stat.Pzxid), nil
-		})
-		if err != nil || zxid != 0 || name == "/" {
-			return zxid, wrapReadError(name, err)
+		}
+		if err != nil || name == "/" {
+			return 0, wrapReadError(name, err)
 		}
 	}
+}
+
+// statAncestor returns nil for a missing node, and an empty Stat for one that
+// journald may not read, such as the root above its chroot. Since ZOOKEEPER-2590
+// (3.8.4 and 3.9.2) the server refuses the question, but only if the node exists.
+func (s *session) statAncestor(ctx context.Context, name string) (*gozk.Stat, error) {
+	return runRequest(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) {
+		exists, stat, err := conn.Exists(name)
+		if errors.Is(err, gozk.ErrNoAuth) {
+			return &gozk.Stat{}, nil
+		}
+		if err != nil || !exists {
+			return nil, err
+		}
+		return stat, nil
+	})
 }
 
 // createParents creates the missing ancestors of a node. They are persistent
@@ -159,11 +172,8 @@ func (s *session) missingNodeRevision(ctx context.Context, name string) (uint64,
 // sequence numbers of its children would then start at 0 again.
 func (s *session) createParents(ctx context.Context, name string, acl []gozk.ACL) error {
 	parent := path.Dir(name)
-	exists, err := runRequest(ctx, s, func(conn *gozk.Conn) (bool, error) {
-		exists, _, err := conn.Exists(parent)
-		return exists, err
-	})
-	if err != nil || exists || parent == "/" {
+	stat, err := s.statAncestor(ctx, parent)
+	if err != nil || stat != nil || parent == "/" {
 		return wrapReadError(parent, err)
 	}
 

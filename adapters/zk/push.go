@@ -69,6 +69,9 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	}
 
 	p := o.newWritePlan(base, doc, &e, content)
+	if !p.needsWrite && base.entry != nil {
+		return unchanged, checkLatchDirectory(base) // the right node may be hidden by another
+	}
 	if !p.needsWrite {
 		return unchanged, nil
 	}
@@ -232,7 +235,7 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 	var stat *gozk.Stat
 	err = o.target.client.opts.Wrap(ctx, func(ctx context.Context) error {
 		var err error
-		stat, err = s.transact(ctx, o.transactionOps(p, fenceData))
+		stat, err = s.transact(ctx, o.transactionOps(p, fenceData, s.acl))
 		return err
 	})
 	if err != nil {
@@ -246,7 +249,7 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 }
 
 func (o *object) createParents(ctx context.Context, s *session, p *writePlan) error {
-	acl := o.target.client.acl
+	acl := s.acl
 	if p.createsEntry() {
 		if err := s.createParents(ctx, o.entryPath(), acl); err != nil {
 			return err
@@ -275,9 +278,9 @@ func (o *object) entryPath() string {
 // The last one always sets the data of the fence node, even if another one has
 // just created that node. The response to it has the zxid of the write, by
 // which the watch recognizes the write later.
-func (o *object) transactionOps(p *writePlan, fenceData []byte) []any {
+func (o *object) transactionOps(p *writePlan, fenceData []byte, acl []gozk.ACL) []any {
 	var ops []any
-	entryPath, acl := o.entryPath(), o.target.client.acl
+	entryPath := o.entryPath()
 
 	switch entry := p.baseVersion.entry; {
 	case entry == nil && p.keepEntry:

@@ -2,15 +2,18 @@ package zk
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	gozk "github.com/go-zookeeper/zk"
 
 	"github.com/leadership-journal/journald/internal/lib/gather"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 )
 
 // closeTimeout is the maximum time to wait for responses when a session is
@@ -31,6 +34,8 @@ type session struct {
 	conn    *gozk.Conn
 	events  <-chan gozk.Event // closed when the goroutines of the library have ended
 	netConn net.Conn
+	digest  string     // the newest one when the session began
+	acl     []gozk.ACL // of new nodes
 
 	ctx    context.Context // context that ends when the connection is lost
 	cancel context.CancelCauseFunc
@@ -44,14 +49,20 @@ type session struct {
 
 // openSession connects to a server, and waits until the session is established.
 func (c *Client) openSession(ctx context.Context, server string) (*session, error) {
-	netConn, err := c.opts.Dial(ctx, server)
+	digest := c.opts.CurrentDigest()
+	acl, err := newACL(digest)
 	if err != nil {
 		return nil, err
 	}
+	if digest != "" && !slices.Contains(c.digests, digest) {
+		c.digests = append(c.digests, digest)
+	}
 
-	s := &session{server: server}
-	s.netConn = gather.Conn(netConn, &s.responseWaiters)
+	s := &session{server: server, digest: digest, acl: acl}
 	defer s.suspendReadBatching()()
+	if s.netConn, err = c.dial(ctx, server, &s.responseWaiters); err != nil {
+		return nil, err
+	}
 	s.ctx, s.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 
 	established := make(chan struct{})
@@ -63,19 +74,44 @@ func (c *Client) openSession(ctx context.Context, server string) (*session, erro
 		gozk.WithEventCallback(func(e gozk.Event) { c.handleEvent(s, established, e) }))
 	if err != nil {
 		s.cancel(err)
-		return nil, errors.Join(fmt.Errorf("begin a session: %w", err), netConn.Close())
+		return nil, errors.Join(fmt.Errorf("begin a session: %w", err), s.netConn.Close())
 	}
 
-	if err := s.handshake(ctx, established, c.opts.Digest); err != nil {
+	if err := s.handshake(ctx, established, c.digests); err != nil {
 		s.close()
 		return nil, err
 	}
 	return s, nil
 }
 
+// dial batches the reads below TLS, which would yield only one record in each.
+func (c *Client) dial(ctx context.Context, server string, waiters *gather.Callers) (net.Conn, error) {
+	config, err := tlsfile.Current(c.opts.TLS)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := c.opts.Dial(ctx, server)
+	if err != nil {
+		return nil, err
+	}
+	if conn = gather.Conn(conn, waiters); config == nil {
+		return conn, nil
+	}
+
+	if config = config.Clone(); config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(server) // parseServers has checked it
+	}
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		_ = conn.Close() // the end of ctx may have closed it
+		return nil, fmt.Errorf("begin TLS, which needs the server's secureClientPort: %w", err)
+	}
+	return secured, nil
+}
+
 // handshake waits until the session is established, authenticates the client,
 // and checks that the server accepts its requests.
-func (s *session) handshake(ctx context.Context, established <-chan struct{}, digest string) error {
+func (s *session) handshake(ctx context.Context, established <-chan struct{}, digests []string) error {
 	select {
 	case <-established:
 	case <-s.ctx.Done():
@@ -84,7 +120,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 		return fmt.Errorf("begin a session: %w", context.Cause(ctx))
 	}
 
-	if digest != "" {
+	for _, digest := range digests {
 		_, err := runRequest(ctx, s, func(conn *gozk.Conn) (struct{}, error) {
 			return struct{}{}, conn.AddAuth("digest", []byte(digest))
 		})
@@ -95,11 +131,7 @@ func (s *session) handshake(ctx context.Context, established <-chan struct{}, di
 
 	// A server that requires authentication grants the session, and closes
 	// it at the first request.
-	_, err := runRequest(ctx, s, func(conn *gozk.Conn) (bool, error) {
-		exists, _, err := conn.Exists("/")
-		return exists, err
-	})
-	if err != nil {
+	if _, err := s.statAncestor(ctx, "/"); err != nil {
 		return fmt.Errorf("send the first request: %w", err)
 	}
 	return nil

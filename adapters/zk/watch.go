@@ -2,7 +2,6 @@ package zk
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -78,20 +77,14 @@ func (w *watcher) readAndWatch(ctx context.Context, started func()) error {
 	}
 	started()
 
-	resync := time.NewTicker(w.object.target.client.opts.Resync)
-	defer resync.Stop()
 	for {
-		var err error
 		select {
 		case <-watch.fired:
-			err = w.handleEvent(ctx, watch)
-		case <-resync.C:
-			err = w.resync(ctx, watch)
+			if err := w.handleEvent(ctx, watch); err != nil {
+				return err
+			}
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		}
-		if err != nil {
-			return err
 		}
 	}
 }
@@ -176,21 +169,4 @@ func (w *watcher) reportOneChange(next *leadership) bool {
 
 func (w *watcher) reportGap() {
 	w.report(projector.Observation{Component: w.object.component, Gap: true})
-}
-
-var errMissedEvent = errors.New("an event was missed")
-
-// resync reads the object again, without its watches. If it has changed and no
-// event is pending, an event was missed. Servers with the fix of CVE-2024-23944
-// send no event if the client has no permission to read the node at that
-// moment.
-func (w *watcher) resync(ctx context.Context, watch *objectWatch) error {
-	v, err := w.object.read(ctx, w.session)
-	if err != nil {
-		return err
-	}
-	if l := w.object.leadershipInVersion(v); l.equal(&w.lastState) || len(watch.fired) > 0 {
-		return nil
-	}
-	return errMissedEvent
 }

@@ -158,41 +158,6 @@ func TestObservedTargetIsNotWritten(t *testing.T) {
 	require.ErrorIs(t, err, projector.ErrPermanent)
 }
 
-// TestResyncFindsMissedEvent drops an event. The next resync reports a gap and
-// the state.
-func TestResyncFindsMissedEvent(t *testing.T) {
-	w := newWorkspace(t, func(o *zk.Options) { o.Resync = 50 * time.Millisecond })
-	target := w.target(zk.JSON, "/leaders/{component}")
-	w.push(target, document(7, "web", leader("http://web-1")))
-	obs := w.watch(target)
-	require.Equal(t, "http://web-1", obs.next().Entry.Address)
-	w.client.DropWatches(w.base + "/leaders/web")
-	_, err := w.direct.Set(w.base+"/leaders/web", []byte(`{"sequence":7,"session":"S","address":"http://theirs"}`), -1)
-	require.NoError(t, err)
-	require.True(t, obs.next().Gap)
-	require.Equal(t, "http://theirs", obs.next().Entry.Address)
-}
-
-// TestWatchAfterLostPermission changes a node that the watch may not read at
-// that moment. Since the fix of CVE-2024-23944 servers send no event for that.
-func TestWatchAfterLostPermission(t *testing.T) {
-	w := newWorkspace(t, func(o *zk.Options) { o.Resync = 50 * time.Millisecond })
-	target := w.target(zk.JSON, "/leaders/{component}")
-	w.push(target, document(7, "web", leader("http://web-1")))
-	path := w.base + "/leaders/web"
-	obs := w.watch(target)
-	obs.next()
-	_, err := w.direct.SetACL(path, gozk.WorldACL(gozk.PermWrite|gozk.PermAdmin), -1)
-	require.NoError(t, err)
-	_, err = w.direct.Set(path, []byte(`{"sequence":7,"session":"S","address":"http://theirs"}`), -1)
-	require.NoError(t, err)
-	_, err = w.direct.SetACL(path, gozk.WorldACL(gozk.PermAll), -1)
-	require.NoError(t, err)
-	for o := obs.next(); o.Entry == nil || o.Entry.Address != "http://theirs"; {
-		o = obs.next()
-	}
-}
-
 // TestOneGapForAllObjects breaks the connection of a target with many objects.
 // A long outage has another gap while it lasts, so that the journal does not
 // take the last state for the present one.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"time"
 
@@ -20,8 +21,20 @@ import (
 
 // KubernetesConfig locates the Kubernetes API server. In a pod, and if k is
 // empty, it uses the in-cluster configuration. Otherwise it follows kubectl's
-// rules for finding a kubeconfig.
+// rules for finding a kubeconfig. Its clients follow replaced credentials.
 func KubernetesConfig(k config.Kubernetes) (*rest.Config, error) {
+	first, err := loadKubernetesConfig(k)
+	if err != nil {
+		return nil, err
+	}
+	cluster := rest.CopyConfig(first)
+	cluster.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return &renewingTransport{settings: k, first: next, cluster: first}
+	})
+	return cluster, nil
+}
+
+func loadKubernetesConfig(k config.Kubernetes) (*rest.Config, error) {
 	if k == (config.Kubernetes{}) {
 		cluster, err := rest.InClusterConfig()
 		if err == nil || !errors.Is(err, rest.ErrNotInCluster) {

@@ -1,6 +1,7 @@
 package backends
 
 import (
+	"crypto/tls"
 	"encoding/base64"
 	"fmt"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
 func TestKubeconfigWithOIDC(t *testing.T) {
@@ -40,4 +42,47 @@ current-context: c`, server.URL, token), 0o600))
 	require.NoError(t, err)
 	defer response.Body.Close()
 	require.Equal(t, http.StatusOK, response.StatusCode)
+}
+
+func TestReplacedKubeconfig(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer new" && len(r.TLS.PeerCertificates) == 0 {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
+	server.StartTLS()
+	defer server.Close()
+	file := filepath.Join(t.TempDir(), "kubeconfig")
+	write := func(url, user string) {
+		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `
+clusters: [{name: c, cluster: {server: %q, insecure-skip-tls-verify: true}}]
+users: [{name: u, user: {%s}}]
+contexts: [{name: c, context: {cluster: c, user: u}}]
+current-context: c`, url, user), 0o600))
+	}
+	certificate, key := testenv.NewAuthority(t).Issue("journald")
+
+	for name, c := range map[string]struct {
+		url, user string
+		want      int
+	}{
+		"a token":         {server.URL, "token: new", http.StatusOK},
+		"a certificate":   {server.URL, fmt.Sprintf("client-certificate: %q, client-key: %q", certificate, key), http.StatusOK},
+		"another cluster": {server.URL + "/other", "token: new", http.StatusUnauthorized},
+		"half a file":     {server.URL, "{", http.StatusUnauthorized},
+	} {
+		write(server.URL, "token: old")
+		cluster, err := KubernetesConfig(config.Kubernetes{Kubeconfig: file})
+		require.NoError(t, err)
+		client, err := rest.HTTPClientFor(cluster)
+		require.NoError(t, err)
+		write(c.url, c.user)
+		for _, want := range []int{http.StatusUnauthorized, c.want} {
+			response, err := client.Get(server.URL)
+			require.NoError(t, err)
+			require.NoError(t, response.Body.Close())
+			require.Equal(t, want, response.StatusCode, name)
+		}
+	}
 }

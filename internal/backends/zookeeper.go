@@ -2,7 +2,6 @@ package backends
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -10,38 +9,47 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/reread"
+	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/projector"
 )
 
 // zookeeperOptions converts the configuration into options for a ZooKeeper
-// client. With the digest ACL, it also reads the credentials file, which must
-// hold a single line of the form user:password.
-func zookeeperOptions(settings *config.ZooKeeper, logger *slog.Logger) (zk.Options, error) {
-	options := zk.Options{
+// client. Its files are read again when they change.
+func zookeeperOptions(settings *config.ZooKeeper, logger *slog.Logger) (options zk.Options, err error) {
+	options = zk.Options{
 		Servers:        settings.Servers,
 		SessionTimeout: time.Duration(settings.SessionTimeout),
 		Logger:         logger,
+	}
+	files := tlsfile.Files{CA: settings.TLS.CA, Certificate: settings.TLS.Cert, Key: settings.TLS.Key}
+	if options.TLS, err = files.LoadLogged(logger); err != nil {
+		return options, fmt.Errorf("zookeeper.tls: %w", err)
 	}
 	if settings.ACL != config.DigestACL {
 		return options, nil
 	}
 
-	text, err := utf8text.ReadSecret(settings.Credentials)
-	if err != nil {
-		return options, fmt.Errorf("zookeeper.credentials: %w", err)
-	}
+	read := func(previous string) (string, error) { return readDigest(settings.Credentials, previous) }
+	digest := reread.New(logger, read, settings.Credentials)
+	options.CurrentDigest = digest.Get
+	options.Digest, err = digest.Latest()
+	return options, err
+}
 
-	options.Digest = strings.TrimSpace(string(text))
-	user, password, _ := strings.Cut(options.Digest, ":")
-	isMultiline := strings.Contains(options.Digest, "\n")
-	if user == "" || password == "" || isMultiline {
-		return options, errors.New(
-			"zookeeper.credentials: " + settings.Credentials +
-				" must have one line with user:password")
+// readDigest returns previous with an error.
+func readDigest(file, previous string) (string, error) {
+	text, err := utf8text.ReadSecret(file)
+	if err != nil {
+		return previous, fmt.Errorf("zookeeper.credentials: %w", err)
 	}
-	return options, nil
+	digest := strings.TrimSpace(string(text))
+	if user, password, _ := strings.Cut(digest, ":"); user == "" || password == "" || strings.Contains(digest, "\n") {
+		return previous, fmt.Errorf("zookeeper.credentials: %s must have one line with user:password", file)
+	}
+	return digest, nil
 }
 
 func checkObservedZooKeeper(o *config.Observe) error {

@@ -60,6 +60,7 @@ func (n *Node) watchClientTLS() {
 	c := n.effective
 	for key, t := range map[string]config.TLS{
 		"nats.tls":            c.NATS.TLS,
+		"zookeeper.tls":       c.ZooKeeper.TLS,
 		"auth.oidc.ca":        {CA: c.Auth.OIDC.CA},
 		"observe.etcd.tls":    c.Observe.Etcd.TLS,
 		"observe.consul.tls":  c.Observe.Consul.TLS,
