@@ -98,7 +98,9 @@ func TestTransferSteps(t *testing.T) {
 	require.Equal(t, o.Sequence, done.Sequence)
 	require.Equal(t, "jm-2", done.Leader.Candidate)
 	require.Greater(t, done.Leader.Epoch, o.Sequence)
-	require.Equal(t, []api.TargetState{{Name: "cm", State: "in-sync"}}, done.Targets)
+	require.Len(t, done.Targets, 1)
+	require.Equal(t, "cm in-sync", done.Targets[0].Name+" "+done.Targets[0].State)
+	require.NotZero(t, done.Targets[0].LastWrite)
 	require.Equal(t, 1, h.stored("transfer"))
 }
 

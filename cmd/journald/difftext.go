@@ -111,6 +111,8 @@ func retryText(permanent bool, failedAt time.Time, retryAfter policy.Duration, n
 		return " permanently: the target can only show another entry"
 	case failedAt.IsZero() || retryAfter == 0:
 		return ""
+	case wait <= 0 && permanent: // the same refusal is not recorded each time
+		return " permanently, and is being repeated"
 	case wait <= 0:
 		return ", the next one is now"
 	case permanent:

@@ -19,7 +19,7 @@ import (
 )
 
 // getCommand implements `journald get`, which lists resources in the manner of
-// kubectl. Leaders, groups, candidates and terms each have a list method that
+// kubectl. All but the events have a list method that
 // fetches their state, now or as of --at, and returns it as a [listing]. With
 // --watch that method is called again after each new record. Events are
 // streamed instead; see [getCommand.printEvents].
@@ -36,14 +36,16 @@ type getCommand struct {
 	limit     int      // maximum number of events or terms; 0 means no limit
 }
 
-func resourceNames() []string { return []string{"leaders", "groups", "candidates", "terms", "events"} }
+func resourceNames() []string {
+	return []string{"leaders", "groups", "candidates", "targets", "terms", "events"}
+}
 
 func newGet(r *remote) *cobra.Command {
 	g := &getCommand{remote: r}
 	c := &cobra.Command{
-		Use:                   "get leaders|groups|candidates|terms|events [GROUP[/COMPONENT]]",
+		Use:                   "get RESOURCE [GROUP[/COMPONENT]]",
 		DisableFlagsInUseLine: true,
-		Short:                 "List leaders, groups, candidates, terms or events",
+		Short:                 "List leaders, groups, candidates, targets, terms or events",
 		Example: "  journald get leaders\n  journald get leaders flink-prod -o wide -w\n" +
 			"  journald get leaders --at 2026-08-01T03:12:00Z\n" +
 			"  journald get terms flink-prod/restserver\n" +
@@ -110,6 +112,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 		"leaders":    g.listLeaders,
 		"groups":     g.listGroups,
 		"candidates": g.listCandidates,
+		"targets":    g.listTargets,
 		"terms":      g.listTerms,
 	}
 	list, known := lists[resource]
@@ -122,7 +125,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 			resource, strings.Join(resourceNames(), ", "), nearest.Question(similar)))
 	}
 
-	g.ended = g.ended || resource == "terms"
+	g.ended = g.ended || resource == "terms" || resource == "targets"
 	l, err := list(ctx, group, component)
 	if err != nil {
 		return err

@@ -111,6 +111,7 @@ func (p *process) newServe() *cobra.Command {
 func (p *process) serve(ctx context.Context, sources config.Sources, effective *config.Effective) error {
 	c := node.Config{Settings: effective, Sources: sources, Level: new(slog.LevelVar), Reloads: p.hangups, SealInterval: p.sealInterval}
 	c.Logger = p.newLogger(effective.Log, c.Level)
+	c.WithoutFile = sources.File == ""
 	c.Version, c.Revision = versions()
 	c.Ready = func(n *node.Node) { p.printWelcome(ctx, n, effective, c.Logger) }
 	if p.isMain {

@@ -59,15 +59,34 @@ func TestConfiguredServerSuggestsNoExampleEvents(t *testing.T) {
 	require.NotContains(t, s.log.String(), "demo/web")
 }
 
-func TestStartWithoutTheConfigurationWarns(t *testing.T) {
+func TestStartWithoutTheConfigurationKeepsItsGroups(t *testing.T) {
 	t.Parallel()
-	const warning = "no longer managed"
-	data := t.TempDir()
-	s := serve(t, "--data", data, "--config", managedConfig(t))
+	data, file := t.TempDir(), filepath.Join(t.TempDir(), "journald.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(`
+kubernetes: {kubeconfig: no-such-file}
+groups:
+  - {name: g, policy: {election: managed}}
+  - {name: shop, targets: [{name: cm, kind: k8s/configmap, layout: json, namespace: shop, object: leaders}]}`), 0o600))
+	s := serve(t, "--data", data, "--config", file)
+	s.awaitText("/v1/groups/g", `"election":"managed"`)
+	s.must("publish", "grant", "shop/web", "candidate=a", "session=S1")
+	s.must("publish", "confirm", "shop/web", "candidate=a", "session=S1", "address=http://a")
+	s.awaitText("/v1/groups/shop", "TargetFailing")
+	require.Zero(t, s.end(errTerminated))
+
+	s = serve(t, "--data", data, "--kubeconfig", "no-such-file")
+	s.awaitText("/v1/groups/shop", "without the configuration file")
+	require.Regexp(t, `shop/web +cm +k8s/configmap +failing +- +.*start it with --config`, s.must("get", "targets"))
+	require.Contains(t, s.run("check").out, "managed elections from one (groups: 2)")
+	require.Contains(t, s.log.String(), "started without the configuration file of the last run")
 	s.awaitText("/v1/groups/g", `"election":"managed"`)
 	require.Zero(t, s.end(errTerminated))
-	require.NotContains(t, s.log.String(), warning)
 
-	s = serve(t, "--data", data)
-	wait.Until(t, "the warning is logged", func() bool { return strings.Contains(s.log.String(), warning) })
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	s = serve(t, "--data", data, "--config", file)
+	for _, removed := range []string{"managed election", "target cm"} {
+		wait.Until(t, "the log names the "+removed, func() bool { return strings.Contains(s.log.String(), `removed="`+removed) })
+	}
+	require.Zero(t, s.end(errTerminated))
+	require.NotContains(t, serve(t, "--data", data).run("check").out, "this instance has no configuration file")
 }

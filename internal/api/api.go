@@ -235,6 +235,10 @@ type TargetState struct {
 	State  string              `json:"state"`
 	Error  string              `json:"error,omitzero"`
 	Leader *journal.LeaderInfo `json:"leader,omitzero"` // leader that an observed target shows
+
+	Kind      string    `json:"kind,omitzero"`
+	LastWrite time.Time `json:"lastWrite,omitzero"` // the last successful push
+	Foreign   bool      `json:"foreign,omitzero"`   // it shows somebody else's entry where the journal has no leader
 }
 
 // GroupRow is the state of a group in a list.

@@ -60,6 +60,9 @@ type Config struct {
 	Level   *slog.LevelVar   // of Logger, which a reload changes
 	Reloads <-chan os.Signal // each signal causes a reload
 
+	// WithoutFile is set if a configuration file could have been given, and was not.
+	WithoutFile bool
+
 	Version, Revision string
 
 	// SealInterval is the longest time until a new record is covered by a signed
@@ -326,7 +329,7 @@ func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Connect = n.targets.Connect
 	c.Leaders, c.ScanLeaders, c.DropLeader = n.leaders.Target, n.leaders.Scan, n.leaders.Drop
 	c.Alive = n.heartbeats
-	c.Settings = n.effective.Settings()
+	c.Settings, c.WithoutFile = n.effective.Settings(), n.config.WithoutFile
 	c.Logger = n.logger
 	c.CommonRules = func() int { return n.status.CommonRules() }
 	c.Redirect = n.redirect()

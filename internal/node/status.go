@@ -23,7 +23,7 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 
 		Credentials: n.credentials,
 		Identity:    identity.Journal(n.Log.Identity()),
-		Concerns:    func() []api.Concern { return append(n.identityConcerns(), n.targets.ServiceConcerns()...) },
+		Concerns:    func() []api.Concern { return append(n.identityConcerns(), n.targetConcerns()...) },
 	}
 	if n.effective.NATS.URL == "" {
 		options.DataDir = filepath.Join(n.effective.Data, "jetstream")

@@ -92,6 +92,7 @@ func TargetStatesOf(g *view.Group, c *view.Component) (states []api.TargetState)
 	for _, spec := range g.Targets {
 		if t := c.Targets[spec.Name]; t != nil && spec.Shows(c.Name) {
 			state := api.TargetState{Name: spec.Name, State: TargetState(g, &spec, t), Error: t.Error}
+			state.Kind, state.LastWrite, state.Foreign = spec.Kind, t.LastPush(), t.Foreign
 			if state.State == compare.Observed && t.Entry != nil {
 				leader := *t.Entry // a copy, because the next record may change the view
 				leader.Properties = maps.Clone(leader.Properties)

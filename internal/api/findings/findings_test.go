@@ -21,6 +21,7 @@ func TestSeverityAndOrder(t *testing.T) {
 			{Component: "c", Schedule: &view.Schedule{}, ScheduleOverdue: true},
 			{Component: "d", Schedule: &view.Schedule{}, Phase: "confirmed"},
 			{Component: "e", Alerts: []view.Alert{{Name: "NoLeader"}}, LeaseExpired: true},
+			{Component: "f", Targets: []api.TargetState{{Name: "zk", State: view.InSync, Foreign: true}}},
 		},
 		Candidates: []api.CandidateRow{{Name: "dead", Joined: true, Lapsed: true, Components: []string{"d"}}},
 	})
@@ -33,6 +34,6 @@ func TestSeverityAndOrder(t *testing.T) {
 	}
 	require.Equal(t, []string{
 		"critical NoLeader g/e", "critical TargetFailing g/b",
-		"warning clock ", "warning TargetOutOfSync g/a", "warning TransferOverdue g/c", "warning StandbyUnfit g/d",
+		"warning clock ", "warning TargetOutOfSync g/a", "warning TransferOverdue g/c", "warning StandbyUnfit g/d", "warning TargetOutOfSync g/f",
 	}, got)
 }

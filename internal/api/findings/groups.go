@@ -117,6 +117,9 @@ func (j judge) addTargets(c *api.ComponentRow) {
 	}
 	for _, t := range c.Targets {
 		says := map[string]string{"failing": "can't be written", "drifted": "shows something else", "unknown": "may show something else"}[t.State]
+		if says == "" && t.Foreign {
+			says = "shows a leader that the journal does not have; journald leaves it to you to remove the entry"
+		}
 		if says != "" {
 			j.warn("TargetOutOfSync", c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "))
 		}

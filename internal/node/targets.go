@@ -1,0 +1,25 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/leadership-journal/journald/internal/api"
+)
+
+// targetConcerns returns the faults of targets that the journal has no record of.
+// They name no group, since anybody may read a check.
+func (n *Node) targetConcerns() []api.Concern {
+	concerns := n.targets.ServiceConcerns()
+	if groups := n.Projector.GroupsWithoutFile(); len(groups) > 0 {
+		concerns = append(concerns, api.Concern{Name: "configuration", Severity: api.Warning, Detail: fmt.Sprintf(
+			"this instance has no configuration file, but the journal has targets or managed elections from one (groups: %d); "+
+				"start it with --config, with an empty file to remove them", len(groups))})
+	}
+	if n.Projector.IsBucketWrong() {
+		concerns = append(concerns, api.Concern{
+			Name: "bucket", Severity: api.Warning,
+			Detail: "the bucket leaders stays wrong or can't be read; `journald diff` lists the keys, and the active instance's log has the cause",
+		})
+	}
+	return concerns
+}
