@@ -134,6 +134,20 @@ func ZooKeeperEnsemble(tb testing.TB, size int, settings ...string) *ZooKeeperNo
 	if err != nil {
 		tb.Fatal(err)
 	}
+	return z.untilEndOf(tb)
+}
+
+// ZooKeeperFrom is [ZooKeeper] with the version on a class path.
+func ZooKeeperFrom(tb testing.TB, classpath string, settings ...string) *ZooKeeperNodes {
+	tb.Helper()
+	z, err := startZooKeeper(tb.Context(), []string{"java", "-cp", classpath}, 1, FreePorts, settings...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return z.untilEndOf(tb)
+}
+
+func (z *ZooKeeperNodes) untilEndOf(tb testing.TB) *ZooKeeperNodes {
 	tb.Cleanup(func() {
 		if tb.Failed() {
 			tb.Log(z.output())
@@ -157,6 +171,9 @@ func (z *ZooKeeperNodes) Servers() []string {
 
 // Addr returns the host:port of node i. A restart does not change it.
 func (z *ZooKeeperNodes) Addr(i int) string { return z.nodes[i].addr() }
+
+// DataDir returns the directory with the snapshots and logs of node i.
+func (z *ZooKeeperNodes) DataDir(i int) string { return filepath.Join(z.nodes[i].dir, "version-2") }
 
 // Leader returns the index of the leader or single server, or -1 if there is
 // none.

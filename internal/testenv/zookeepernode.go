@@ -100,11 +100,12 @@ func leads(mode string) bool { return mode == "leader" || mode == "standalone" }
 // start launches the JVM, and does not wait until the node serves. The options
 // give a fast start, a small heap, and no files that remain after a kill.
 func (n *zooKeeperNode) start(r *child.Reaper, java []string) (err error) {
-	args := append(slices.Clone(java[1:]),
+	options := []string{
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-		"-cp", zooKeeperJar+string(os.PathListSeparator)+zooKeeperLoggerJar,
-		zooKeeperMain, filepath.Join(n.dir, "zoo.cfg"))
+		"-cp", zooKeeperJar + string(os.PathListSeparator) + zooKeeperLoggerJar,
+	}
+	args := slices.Concat(options, java[1:], []string{zooKeeperMain, filepath.Join(n.dir, "zoo.cfg")}) // the last -cp counts
 	n.Process, err = r.Start(n.Name, &n.Output, java[0], args...)
 	return err
 }

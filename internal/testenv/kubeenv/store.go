@@ -31,6 +31,14 @@ func (k *Kubernetes) Restore() error {
 	return nil
 }
 
+// Rebuild restarts both servers without any data.
+func (k *Kubernetes) Rebuild() error {
+	if err := k.whileStopped(func() error { return os.RemoveAll(k.dataDir()) }); err != nil {
+		return fmt.Errorf("rebuilding etcd: %w", err)
+	}
+	return nil
+}
+
 func (k *Kubernetes) dataDir() string { return filepath.Join(k.reaper.Dir, "data") }
 
 func (k *Kubernetes) backupDir() string { return filepath.Join(k.reaper.Dir, "backup") }

@@ -1,0 +1,85 @@
+//go:build servers
+
+package conformance_test
+
+import (
+	"testing"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/adapters/kv"
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+)
+
+func TestRecoveryOfTheBucket(t *testing.T) {
+	t.Parallel()
+	b := &bucket{T: t}
+	b.server, b.url = natsenv.Server(t, func(o *server.Options) {
+		o.Users, o.NoAuthUser = []*server.User{{Username: "tenant"}}, "tenant"
+		b.options = o.Clone()
+	})
+	conn, err := natsenv.Connect(b.url)
+	require.NoError(t, err)
+	t.Cleanup(conn.Close)
+	b.js, err = jetstream.New(conn)
+	require.NoError(t, err)
+	newSite(t, b).runCommonCases()
+}
+
+// bucket shares its server with the journal, so only its own stream is lost.
+type bucket struct {
+	*testing.T
+	server  *server.Server
+	options *server.Options
+	url     string
+	js      jetstream.JetStream
+	backup  string
+}
+
+func (b *bucket) configure(c *config.Config) {
+	c.NATS = config.NATS{URL: b.url, Replicas: 1, MaxBytes: 64 << 20}
+}
+
+func (b *bucket) contents() []string {
+	if keys, err := b.js.KeyValue(b.Context(), kv.Name); err == nil {
+		if e, err := keys.Get(b.Context(), "shop.web"); err == nil {
+			return []string{string(e.Value())}
+		}
+	}
+	return []string{""}
+}
+
+func (b *bucket) backUp() { b.backup = b.contents()[0] }
+
+func (b *bucket) restore() {
+	b.rebuild()
+	_, err := b.js.Publish(b.Context(), "$KV.leaders.shop.web", []byte(b.backup))
+	require.NoError(b, err)
+}
+
+func (b *bucket) rebuild() {
+	stream, err := b.js.Stream(b.Context(), "KV_leaders")
+	require.NoError(b, err)
+	b.deleteParent()
+	_, err = b.js.CreateStream(b.Context(), stream.CachedInfo().Config)
+	require.NoError(b, err)
+}
+
+func (b *bucket) deleteParent() { require.NoError(b, b.js.DeleteKeyValue(b.Context(), kv.Name)) }
+
+func (b *bucket) allow(isAllowed bool) {
+	options := b.options.Clone()
+	if !isAllowed {
+		options.Users[0].Permissions = &server.Permissions{Publish: &server.SubjectPermission{Deny: []string{"$KV.leaders.>"}}}
+	}
+	require.NoError(b, b.server.ReloadOptions(options))
+}
+
+func (b *bucket) eraseUnnoticed() {
+	keys, err := b.js.KeyValue(b.Context(), kv.Name)
+	require.NoError(b, err)
+	require.NoError(b, keys.Delete(b.Context(), "shop.web"))
+}
