@@ -85,7 +85,7 @@ type Config struct {
 	WithoutFile bool
 
 	// CompareEvery is the shortest time between two comparisons of an object with the view.
-	// The default is 20 s. At most 80 objects are read in that time, and 80 keys of the bucket.
+	// The default is 20 s. At most 40 objects are read in that time, and 40 keys of the bucket.
 	CompareEvery time.Duration
 
 	// Observers find elections of other systems. They run while this

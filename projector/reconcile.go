@@ -19,7 +19,10 @@ import (
 
 const (
 	defaultCompareEvery = 20 * time.Second
-	maxComparisons      = 80 // in each [Config.CompareEvery]
+
+	// Objects are read a few at a time, since waking up costs more than a read.
+	portionSize = 5
+	maxPortions = 8 // in each [Config.CompareEvery]
 )
 
 // inTurn yields the objects round after round at an even pace, until ctx ends. It
@@ -33,9 +36,10 @@ func (p *Projector) inTurn(ctx context.Context, list func() []Object) iter.Seq[O
 		}
 		for pause := p.cfg.CompareEvery; sleep.For(ctx, pause); {
 			objects := sorted()
-			pause = p.cfg.CompareEvery / time.Duration(min(max(len(objects), 1), maxComparisons))
+			portions := (len(objects) + portionSize - 1) / portionSize
+			pause = p.cfg.CompareEvery / time.Duration(min(max(portions, 1), maxPortions))
 			for i, o := range objects {
-				if i > 0 && !sleep.For(ctx, pause) {
+				if i > 0 && i%portionSize == 0 && !sleep.For(ctx, pause) {
 					return
 				}
 				if !yield(o) {

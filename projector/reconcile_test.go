@@ -126,13 +126,13 @@ func TestHundredTargetsAreComparedAtALimitedRate(t *testing.T) {
 		lead(t, l, "rest", "S1", "http://a")
 		virtual.Advance(20 * time.Second)
 		p.requireRest(t)
-		require.InDelta(t, 4*60, reads.Load(), 2)
+		require.InDelta(t, 2*60, reads.Load(), 5)
 
 		for _, target := range targets {
 			require.EqualValues(t, 1, target.(*sim.Target).Show().Revision, "writes")
 			target.(*sim.Target).Drop()
 		}
-		virtual.Advance(28 * time.Second)
+		virtual.Advance(53 * time.Second)
 		for name, target := range targets {
 			require.NotEmpty(t, target.(*sim.Target).Show().Entries, name)
 		}
