@@ -164,11 +164,19 @@ groups:
             connection to the journal. journald moves no leader for it.
       - alert: LeaderSilent
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderSilent"}) > 0'
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} is silent, and may be dead"
+          description: >-
+            Its regular signs of life have stopped, and nobody else is known to lead. Clients keep its address. Check the
+            process, its agent and their connection to journald. If the service is retired, `journald forget` ends the election.
+      - alert: AgentSilent
+        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="AgentSilent"}) > 0'
         labels: {severity: warning}
         annotations:
           summary: "The agent of {{ $labels.group }}/{{ $labels.component }}'s leader is silent"
           description: >-
-            The health of the leader is unknown. Check the process and its agent.
+            The leader is seen to hold its lock, but its health is unknown. Check its agent.
       - alert: TargetFailing
         expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="TargetFailing"}) > 0'
         labels: {severity: critical}
