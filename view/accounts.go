@@ -107,6 +107,13 @@ func (f *recordApplier) noteLateGap(gap *LateGap) {
 	c.keptEndNote(gap.Epoch).Lapse = new(gap.Vacancy)
 }
 
+// noteOverdue makes the open term's time without an address count as downtime (rule GrantedUnconfirmed).
+func (g *Group) noteOverdue(c *Component) {
+	if t := c.Term; t != nil && t.Stopped == 0 && g.Policy.Election != policy.Managed && g.has(feature.FactualAlerts) {
+		c.mutableHandover().Overdue = t.Epoch
+	}
+}
+
 // noteWait is called before the holder of the open term begins to work at a time.
 func (f *recordApplier) noteWait(c *Component, at time.Time) {
 	g, t := f.group, c.Term

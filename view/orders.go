@@ -427,6 +427,9 @@ func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 	if d.Name == alertLeaderSilent && c != nil && f.group.has(feature.SignsOfLife) {
 		f.group.beginSilence(c, minTime(d.Proven, f.view.time))
 	}
+	if d.Name == alertGrantedUnconfirmed && c != nil {
+		f.group.noteOverdue(c)
+	}
 	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
 		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
 		c.Term.mutableNotes().Lapsed = true

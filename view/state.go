@@ -221,6 +221,8 @@ type Handover struct {
 	Failures *failureSeries `json:"failures,omitzero"`
 	// Conflict is the session of an observed lock's holder in a managed group.
 	Conflict string `json:"conflict,omitzero"`
+	// Overdue is the epoch of the last external term whose holder has not confirmed in time.
+	Overdue uint64 `json:"overdue,omitzero"`
 	// Ends has further facts about the ends of the latest terms.
 	Ends []EndNote `json:"ends,omitempty"`
 	// Late has the terms of rule LateTerm, the oldest first, and LateReports the sessions that may become one.

@@ -36,17 +36,24 @@ const (
 // Downtime returns the newest downtime, or nil.
 func (r *Reader) Downtime() *Downtime {
 	g, c := r.Group, r.Component
-	if since := cmp.Or(g.DownSince(c), r.Present.LapsedSince); !since.IsZero() {
+	if since := cmp.Or(unconfirmedSince(g, c), g.DownSince(c), r.Present.LapsedSince); !since.IsZero() {
 		return &Downtime{Period: view.Period{Since: since}, IsKnown: g.UnobservedSince(c).IsZero(), Delays: r.presentDelays()}
 	}
 	if c.Term == nil || c.Term.Stopped != 0 {
 		return nil
 	}
 
+	if wasOverdue(c, c.Epoch) && !hasResumed(c.Term) {
+		confirmedAt := r.Open().ConfirmedTerm(r.Find).ConfirmedAt
+		return &Downtime{Period: view.Period{Since: c.Term.Since, Until: later(c.Term.Since, confirmedAt)}, IsKnown: true}
+	}
+
 	var before Term
 	last, wait := r.LastLeader(), &view.Wait{}
 	if last != nil && !last.isIdle && !hasResumed(c.Term) {
-		before = last.Term(r.Find)
+		if before = last.Term(r.Find); wasOverdue(c, last.Epoch) && last.Confirmed == 0 {
+			before = Term{Until: before.Since}
+		}
 	}
 	if n := c.Term.Notes; n != nil && n.Wait != nil {
 		wait = n.Wait

@@ -2,7 +2,6 @@ package tracker
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -89,12 +88,19 @@ func (t *Track) downSince(s *Step, c *view.Component) (since time.Time, isByAler
 // unconfirmedSince returns the start of an external term whose confirmation is overdue, or zero. Its
 // holder has the lock, so it stays in the history, but no client can have reached it.
 func unconfirmedSince(g *view.Group, c *view.Component) time.Time {
-	t := c.Term
-	if t == nil || t.Confirmed || g.Policy.Election == policy.Managed || c.HasEnded() ||
-		!slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "GrantedUnconfirmed" && a.Sequence > t.Epoch }) {
-		return time.Time{}
+	if wasOverdue(c, c.Epoch) && !c.HasEnded() && (c.Term != nil || !g.DownSince(c).IsZero()) {
+		for newest := range c.AllTerms {
+			if newest.Confirmed == 0 {
+				return newest.Period().Since
+			}
+			break
+		}
 	}
-	return t.Since
+	return time.Time{}
+}
+
+func wasOverdue(c *view.Component, epoch uint64) bool {
+	return epoch != 0 && c.Handover != nil && c.Handover.Overdue == epoch
 }
 
 func (t *Track) endGap(s *Step, c *view.Component, change *Change) {

@@ -193,6 +193,8 @@ func (a *answers) comparePast(t *rapid.T, then time.Time) {
 	switch {
 	case slices.ContainsFunc(a.Timeline.Unobserved, func(u api.UnobservedPeriod) bool { return has(u.Since, u.Until) }):
 		require.Contains(t, says, "The leader is unknown", then)
+	case gap >= 0 && term >= 0 && lane.Gaps[gap].Since.Equal(lane.Terms[term].Since): // it may not have been overdue yet
+		require.Regexp(t, "^"+lane.Terms[term].Candidate+" was elected .* has not confirmed", says, then)
 	case gap >= 0:
 		require.Equal(t, lane.Gaps[gap].Since, downSince(&a.WhyThen), "%s: %s", then, says)
 	case term >= 0:
