@@ -45,6 +45,7 @@ type faultInference struct {
 type outage struct {
 	errorName         string
 	writesHang        bool      // the writes time out
+	isRefusal         bool      // most attempts leave no record, so only the first success tells its length
 	failStepArguments yamlMap   // arguments of the "fail" step, updated as failures are counted
 	failureCount      int       // number of failures
 	lastAttemptAt     time.Time // time of the last attempt
@@ -101,7 +102,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		}
 	case *journal.Clear:
 		if leader := joinedLeader(v, r); d.Name == "LeaderSilent" && leader != "" && g.Components[r.Event.Component].IsSilent() {
-			inf.endSilence(i, leader)
+			inf.endSilence(inf.beforeClears(i), leader)
 		}
 	case *journal.Stale:
 		inf.addSilence(i, d.Candidate, laterTime(d.Since, inf.lastReportTime(i, d.Candidate)))
@@ -114,7 +115,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 			inf.endSilence(inf.causingRecordIndex(i), d.Candidate)
 		}
 	case *journal.Health:
-		inf.endSilence(i, d.Candidate)
+		inf.endSilence(inf.beforeClears(i), d.Candidate)
 	case *journal.Join:
 		if g != nil && g.Candidates[d.Candidate] != nil &&
 			g.Candidates[d.Candidate].Incarnation != d.Incarnation {
@@ -150,6 +151,17 @@ func (inf *faultInference) causingRecordIndex(i int) int {
 		}
 		if !isFromProjector(r) || isTakeover(r) {
 			return j
+		}
+	}
+	return i
+}
+
+// beforeClears returns the index of a resolution of ObserversSilent just before record i, or else i.
+// The heartbeat that has brought it about has no record.
+func (inf *faultInference) beforeClears(i int) int {
+	for at := inf.records[i].Time; i > 0 && at.Sub(inf.records[i-1].Time) < maxProjectorReactionTime; i-- {
+		if d, ok := inf.records[i-1].Event.Data.(*journal.Clear); !ok || d.Name != "ObserversSilent" {
+			break
 		}
 	}
 	return i
@@ -205,6 +217,13 @@ func (inf *faultInference) endOutage(i int, r *journal.Record, d *journal.Push, 
 		}
 		inf.insertStep(i, at, "let", d.Target)
 	}
+	if o != nil && o.isRefusal {
+		justBefore := laterTime(inf.records[i-1].Time, r.Time.Add(-2*time.Millisecond))
+		if cause := inf.causingRecordIndex(i); inf.records[cause].Time.After(o.lastAttemptAt) && cause < i {
+			i, justBefore = cause, inf.records[cause].Time
+		}
+		inf.insertStep(i, justBefore, "fail", yamlMap{{"target", d.Target}, {"error", o.errorName}, {"times", 0}})
+	}
 	delete(inf.outages, d.Target)
 }
 
@@ -222,19 +241,29 @@ func (inf *faultInference) countFailure(i int, r *journal.Record, d *journal.Pus
 		if r.Time.After(o.lastAttemptAt) {
 			o.failureCount++
 			o.lastAttemptAt = r.Time
-			o.failStepArguments.set("times", o.failureCount)
+			o.updateFailStep()
 		}
 	default:
 		first := &outage{
 			errorName:         errorName,
+			isRefusal:         d.Permanent,
 			failureCount:      1,
 			lastAttemptAt:     r.Time,
 			failStepArguments: yamlMap{{"target", d.Target}, {"error", errorName}, {"times", 1}},
 		}
+		first.updateFailStep()
 		inf.outages[d.Target] = first
 		before, at := inf.failureStart(i, o)
 		inf.insertStep(before, at, "fail", first.failStepArguments)
 	}
+}
+
+func (o *outage) updateFailStep() {
+	const untilFurtherNotice = 1_000_000
+	if o.isRefusal {
+		o.failureCount = untilFurtherNotice
+	}
+	o.failStepArguments.set("times", o.failureCount)
 }
 
 // failureStart returns the record before which an outage begins, as an index,

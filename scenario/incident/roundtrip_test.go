@@ -31,6 +31,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 		"all-were-down-and-one-is-back",
 		"an-expired-order-delays-no-confirm-timeout",
 		"crashed-leader-is-restarted-at-once",
+		"dead-standby-under-a-long-lease",
 	}
 	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		if slices.Contains(unrecorded, path.Base(name)) {
