@@ -1,4 +1,4 @@
-//go:build servers
+//go:build servers && !race
 
 package conformance_test
 
@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
+// The race detector would report NATS itself, whose direct get reads the options without a lock during a reload.
 func TestRecoveryOfTheBucket(t *testing.T) {
 	t.Parallel()
 	b := &bucket{T: t}
