@@ -654,3 +654,15 @@ func compareObjects(a, b Object) int {
 
 // String returns the name of the object for log messages.
 func (o Object) String() string { return fmt.Sprintf("%s/%s/%s", o.Group, o.Target, o.Component) }
+
+// Liveness returns the expired leases and silent candidates, as this core sees
+// them. The caller must not change the result, which is valid until the next
+// Poll.
+func (c *Core) Liveness() view.Liveness {
+	live := c.leases.liveness
+	live.Proven, live.ResumedAt, live.Redirected, live.Postponed = c.proven, c.resumedAt, c.redirected, c.postponed
+	if c.view.ForgetAfter() != 0 {
+		live.IsConfigured = c.isConfigured
+	}
+	return live
+}

@@ -1,0 +1,124 @@
+package projector
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Status is the state of a projector.
+type Status struct {
+	Instance string
+	Active   bool      // this instance acts
+	Epoch    uint64    // sequence of the newest takeover by any instance
+	Newest   bool      // the newest takeover was by this instance: it acts, or was the last to act
+	Applied  uint64    // sequence of the newest record in the view
+	CaughtUp bool      // all records that were stored before Run began are applied
+	Ticked   time.Time // time of the last call of Poll
+
+	// TakeoverError is the reason for which this instance does not act,
+	// although it holds the lease. It is nil if the instance acts, or
+	// doesn't hold the lease.
+	TakeoverError error
+
+	// Hindered is the old name of TakeoverError.
+	//
+	// Deprecated: use TakeoverError.
+	Hindered error
+}
+
+// Read calls a function with the current view. The function must not keep the
+// view. It runs under the projector's lock, so it must not call the projector.
+func (p *Projector) Read(read func(*view.View)) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	read(p.core.View())
+}
+
+// Status returns the current state of the projector.
+func (p *Projector) Status() Status {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+
+	s := p.status
+	s.Active = p.core.Active()
+	s.Applied = p.core.View().Sequence()
+	s.CaughtUp = !s.Ticked.IsZero() && s.Applied >= p.logEndAtStart
+
+	epoch, instance := p.core.View().Projector()
+	s.Epoch = epoch
+	s.Newest = instance == p.cfg.Instance
+	if epoch != p.takeoverErrorEpoch {
+		// A takeover has succeeded since, so the error is obsolete.
+		s.TakeoverError = nil
+	}
+	s.Hindered = s.TakeoverError
+	return s
+}
+
+// Tap makes the projector call f with each new record and the result of
+// applying it. The call comes before readers can see the new view.
+//
+// The view is locked during the call. So f must return quickly, and must not
+// call the projector. The calls end when Run ends.
+func (p *Projector) Tap(f func(*journal.Record, view.Result)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.recordListeners = append(p.recordListeners, f)
+}
+
+// Changed returns a channel that is closed when the next records are applied.
+func (p *Projector) Changed() <-chan struct{} {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return p.viewChanged
+}
+
+// Wait waits until the record with this sequence is applied.
+func (p *Projector) Wait(ctx context.Context, sequence uint64) error {
+	for {
+		// Get the channel first, so that a change after the check is not
+		// missed.
+		changed := p.Changed()
+		if p.Status().Applied >= sequence {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return fmt.Errorf("wait for record %d to be folded: %w", sequence, context.Cause(ctx))
+		}
+	}
+}
+
+// InitialSequence returns the sequence of [Config.View]. This instance has
+// applied the records after it. The result is 0 if it started with an empty
+// view.
+func (p *Projector) InitialSequence() uint64 { return p.firstSequence - 1 }
+
+// Verdict returns the verdict on a record, with its reason if that is still
+// known. If the record is not among the last million that this instance has
+// applied, ok is false.
+func (p *Projector) Verdict(sequence uint64) (v view.Verdict, reason string, ok bool) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return p.verdicts.get(sequence)
+}
+
+// ReadLive is like [Projector.Read], but also passes the inputs of a decision
+// that are not in the journal: the current time by the log's clock, and the
+// liveness of the candidates, which is derived from their heartbeats.
+//
+// Only the active instance tracks liveness. A standby reports every candidate
+// as alive.
+//
+// read runs under the projector's read lock. It must not modify or retain v or
+// live, and must not call the projector.
+func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Liveness)) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	read(p.core.View(), p.now(), p.core.Liveness())
+}

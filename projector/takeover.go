@@ -1,0 +1,142 @@
+package projector
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// contendForLease acquires the lease and acts while it holds it, until ctx
+// ends.
+//
+// It starts when the records up to logEnd are applied. Otherwise an
+// instance that is far behind, or can't read the log, could prevent others from
+// acting.
+func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
+	if p.Wait(ctx, logEnd) != nil {
+		return // ctx has ended
+	}
+
+	for ctx.Err() == nil {
+		held, err := p.cfg.Lease.Acquire(ctx)
+		if err != nil {
+			if ctx.Err() == nil {
+				p.cfg.Logger.Error("failed to acquire the projector's lease", "error", err)
+			}
+			sleep.For(ctx, time.Second)
+			continue
+		}
+		for p.actUntilReplaced(ctx, held) {
+			p.cfg.Logger.Info("all instances know newer rules, which begin with another takeover")
+		}
+		p.releaseLease(ctx)
+	}
+}
+
+// actUntilReplaced makes this instance the active one by appending a takeover
+// record. The sequence of that record is its epoch. It steps down and returns
+// when held ends, which means that the lease is lost, or when another instance
+// has taken over. It returns true if it should take over again, with newer rules.
+func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules bool) {
+	id, err := uuid.NewV7()
+	if err != nil {
+		p.cfg.Logger.Error("failed to make an id for the takeover", "error", err)
+		return false
+	}
+
+	rules := p.rules()
+	takeover := &journal.Takeover{Instance: p.cfg.Instance, Rules: rules, ForgetAfter: policy.Duration(p.forgetAfter(rules))}
+	takeover.LastActive, takeover.Origin = p.outageStart(ctx), p.cfg.Origin
+	acks, err := p.cfg.Log.Append(ctx, journal.Event{
+		ID:     id.String(),
+		Source: journal.RoleProjector.Source(p.cfg.Instance),
+		Group:  "_",
+		Time:   time.Now().UTC(),
+		Data:   takeover,
+	})
+	p.setTakeoverError(err)
+	if err != nil {
+		p.cfg.Logger.Error("failed to append the takeover", "error", err)
+		sleep.For(ctx, time.Second)
+		return false
+	}
+
+	epoch := acks[0].Sequence
+	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
+	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
+
+	p.spawn(func() { p.syncActivity(held, true, writeTimeout) })
+	hasNewerRules = p.waitUntilReplaced(held, epoch, takeover)
+	if hasNewerRules || ctx.Err() != nil { // it has been active until now
+		p.syncActivity(context.WithoutCancel(ctx), true, activityTimeout)
+	}
+	p.postToLoop(ctx, func() { p.core.Resign() })
+	p.cfg.Logger.Info("stepped down", "instance", p.cfg.Instance, "epoch", epoch)
+	return hasNewerRules
+}
+
+// rules returns the version of the rules for a takeover (rule RulesVersion). A
+// journal never goes back because an instance is away, and a new one has no
+// older instances.
+func (p *Projector) rules() (rules int) {
+	p.Read(func(v *view.View) {
+		rules = v.Rules()
+		if v.Sequence() == 0 {
+			rules = view.Rules
+		}
+	})
+	if p.cfg.CommonRules == nil || rules >= view.Rules {
+		return view.Rules
+	}
+	return max(rules, p.cfg.CommonRules())
+}
+
+// setTakeoverError sets [Status.TakeoverError] after an attempt to take over.
+// The error is obsolete after the next takeover of any instance.
+func (p *Projector) setTakeoverError(err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.status.TakeoverError = err
+	p.takeoverErrorEpoch, _ = p.core.View().Projector()
+}
+
+// waitUntilReplaced waits until a takeover with a higher epoch is applied, or
+// the context held ends. It returns true once newer rules can begin.
+func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, own *journal.Takeover) (hasNewerRules bool) {
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		changed := p.Changed()
+		if p.Status().Epoch > epoch {
+			return false
+		}
+		select {
+		case <-changed:
+		case <-ticker.C:
+			if (own.Rules < view.Rules && p.rules() > own.Rules) || p.forgetAfter(own.Rules) != time.Duration(own.ForgetAfter) {
+				return true
+			}
+		case <-held.Done():
+			return false
+		}
+	}
+}
+
+// releaseTimeout is the maximum time for releasing the lease at the end.
+const releaseTimeout = 2 * time.Second
+
+// releaseLease releases the lease even if ctx has ended, so that a standby need
+// not wait for it to expire after a shutdown.
+func (p *Projector) releaseLease(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if err := p.cfg.Lease.Release(ctx); err != nil {
+		p.cfg.Logger.Warn("failed to release the projector's lease", "error", err)
+	}
+}

@@ -1,0 +1,157 @@
+package projector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/retry"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// startWork starts each piece of work on a goroutine of its own.
+func (p *Projector) startWork(ctx context.Context, work Work) {
+	for _, batch := range work.Batches {
+		p.spawn(func() { p.appendBatch(ctx, batch) })
+	}
+	for _, push := range work.Pushes {
+		p.spawn(func() { p.push(ctx, push) })
+	}
+	watch := p.heartbeatWatch.ctx
+	for _, e := range work.Expiries {
+		p.spawn(func() { p.writeTombstone(ctx, watch, e) })
+	}
+	if work.Barrier {
+		p.spawn(func() { p.readLogEnd(ctx) })
+	}
+}
+
+// Waits before a failed request to the log is repeated.
+const (
+	minLogRetry = 100 * time.Millisecond
+	maxLogRetry = 5 * time.Second
+)
+
+// appendBatch appends a batch of events. It tries again until the batch is
+// stored, or this instance stops acting.
+func (p *Projector) appendBatch(ctx context.Context, b Batch) {
+	b.Events = journal.JoinHandOvers(b.Events)
+	p.unstored.note(b.ID, nil)
+	defer p.unstored.remove(b.ID)
+	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
+		last, err := p.appendAll(ctx, b.Events)
+		if err == nil {
+			p.postToLoop(ctx, func() { p.core.Appended(b.ID, last) })
+			return
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		p.unstored.note(b.ID, err)
+		p.cfg.Logger.Error("failed to append the projector's records",
+			"error", err, "events", len(b.Events), "retryIn", wait)
+	}
+}
+
+// appendAll appends events, and returns the sequence of the last one. The log
+// rejects an oversized batch as invalid, so after that error appendAll tries
+// each half separately. A grant stays with the revoke before it, if possible.
+func (p *Projector) appendAll(ctx context.Context, events []journal.Event) (last uint64, err error) {
+	acks, err := p.cfg.Log.Append(ctx, events...)
+	if err == nil {
+		return acks[len(acks)-1].Sequence, nil
+	}
+
+	if half := len(events) / 2; half > 0 && errors.Is(err, journal.ErrInvalid) {
+		if half+1 < len(events) && events[half].Component == events[half-1].Component {
+			half++
+		}
+		if _, err := p.appendAll(ctx, events[:half]); err != nil {
+			return 0, err
+		}
+		return p.appendAll(ctx, events[half:])
+	}
+	return 0, err
+}
+
+// redirect calls [Config.Redirect] until it succeeds, or this instance stops acting.
+func (p *Projector) redirect(ctx context.Context) {
+	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
+		err := p.cfg.Redirect(ctx)
+		if err == nil {
+			p.postToLoop(ctx, func() { p.core.redirected = true })
+			return
+		}
+		if ctx.Err() == nil {
+			p.cfg.Logger.Warn("failed to prepare batches of decisions", "error", err, "retryIn", wait)
+		}
+	}
+}
+
+// writeTimeout is the timeout of a write to a target. After a timeout the
+// outcome is unknown.
+const writeTimeout = 10 * time.Second
+
+// push writes a document to a target, and passes the result to the core.
+func (p *Projector) push(ctx context.Context, push Push) {
+	if push.Object.Target != "" && !p.awaitCertainLease(ctx) {
+		return
+	}
+	start := time.Now()
+	receipt, err := p.write(ctx, push)
+	if ctx.Err() != nil {
+		return
+	}
+
+	took := time.Since(start)
+	p.pushFailures.log(ctx, push, receipt, err, time.Now())
+	p.postToLoop(ctx, func() {
+		if p.cfg.Meter != nil {
+			p.cfg.Meter.Pushed(push.Object, err, receipt, took)
+		}
+		p.core.Pushed(push, receipt, err, p.now())
+	})
+}
+
+// awaitCertainLease holds up an instance that may have a successor, and reports false
+// if ctx ends first. A deleted object has no fence to stop its write. Nor does the end
+// of the log tell it, since its own NATS server may have been frozen with it.
+func (p *Projector) awaitCertainLease(ctx context.Context) bool {
+	lease, ok := p.cfg.Lease.(interface{ IsCertain() bool })
+	for ok && !lease.IsCertain() {
+		if !sleep.For(ctx, minLogRetry) {
+			return false
+		}
+	}
+	return true
+}
+
+// write carries out a push within writeTimeout. An empty target name selects
+// the built-in key-value bucket.
+func (p *Projector) write(ctx context.Context, push Push) (Receipt, error) {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+
+	if push.Object.Target == "" {
+		return p.cfg.Leaders(push.Object.Group).Push(ctx, push.Document)
+	}
+	target, err := p.connect(push.Object.Group, push.Spec)
+	if err != nil {
+		return Receipt{}, fmt.Errorf("%w: %w", ErrPermanent, err)
+	}
+	return target.Push(ctx, push.Document)
+}
+
+// readLogEnd reads the newest sequence of the log for the core. It is the
+// answer to [Work.Barrier].
+func (p *Projector) readLogEnd(ctx context.Context) {
+	for range retry.Backoff(ctx, minLogRetry, maxLogRetry) {
+		last, err := p.cfg.Log.Last(ctx)
+		if err == nil {
+			p.postToLoop(ctx, func() { p.core.Last(last) })
+			return
+		}
+	}
+}
