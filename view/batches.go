@@ -52,20 +52,6 @@ func (v *View) decidesInBatches(g *Group, now time.Time, live Liveness) bool {
 	return g.Batched || ((live.Redirected || isBalanced) && !g.mayHaveOldClient(now, live))
 }
 
-func (g *Group) mayHaveOldClient(now time.Time, live Liveness) bool {
-	for _, k := range g.Candidates {
-		goneSince := live.Stale[k.holderKey(g)]
-		if k.Joined == 0 {
-			goneSince = k.LeftAt
-		}
-		isGone := (k.Joined == 0 || !goneSince.IsZero()) && now.Sub(goneSince) > mayReturnWithin
-		if !k.KnowsBatches && !isGone {
-			return true
-		}
-	}
-	return false
-}
-
 // decideBatch returns decisions about a group that don't depend on each other. Their
 // components stay in the queue, like that of a single decision.
 func (v *View) decideBatch(g *Group, now time.Time, live Liveness) (batch []Proposal) {

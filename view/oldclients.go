@@ -2,7 +2,10 @@ package view
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
@@ -96,4 +99,51 @@ func (g *Group) versionsAhead() uint64 {
 func senderKnows(join *journal.Event, f feature.Feature) bool {
 	rules, err := strconv.Atoi(join.Attribute(journal.RulesAttribute))
 	return join.Principal() != "" || (err == nil && f.In(rules))
+}
+
+// freezeReleasedFold follows a released client, whose time never goes back. It reads
+// the takeovers and its own group.
+func (v *View) freezeReleasedFold(g *Group, step *ClockStep) {
+	hasSeenOldClock := max(v.projectorEpoch, g.Changed) >= step.AheadSince
+	for _, c := range g.Components {
+		hasSeenOldClock = hasSeenOldClock || c.Changed >= step.AheadSince
+	}
+	if hasSeenOldClock && slices.ContainsFunc(slices.Collect(maps.Values(g.Candidates)), (*Candidate).mayFoldReleasedRules) {
+		v.beginReleasedFold(g)
+	}
+	if hasSeenOldClock && g.Released != nil {
+		if v.clock.Released == nil {
+			v.clock.Released = map[string]time.Time{}
+		}
+		v.clock.Released[g.Name] = maxTime(v.clock.Released[g.Name], step.From)
+	}
+}
+
+// legacyRulesAcceptTransfer reports whether the legacy rules would accept a
+// transfer. Only such a transfer raises the group's version. An older journald
+// that reads the same journal thus counts the same version, and ignores the
+// same decisions as outdated.
+func (f *recordApplier) legacyRulesAcceptTransfer(d *journal.Transfer) bool {
+	t := f.component.Term
+	if !f.group.has(feature.LastingTransfers) || t == nil || t.Yield != nil {
+		return false
+	}
+
+	legacy := *f.group
+	legacy.rulesVersion = 1
+	return legacy.transferRejection(f.component, d.To, d.Force, f.view.time) == ""
+}
+
+func (g *Group) mayHaveOldClient(now time.Time, live Liveness) bool {
+	for _, k := range g.Candidates {
+		goneSince := live.Stale[k.holderKey(g)]
+		if k.Joined == 0 {
+			goneSince = k.LeftAt
+		}
+		isGone := (k.Joined == 0 || !goneSince.IsZero()) && now.Sub(goneSince) > mayReturnWithin
+		if !k.KnowsBatches && !isGone {
+			return true
+		}
+	}
+	return false
 }

@@ -44,21 +44,6 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) judgement {
 	return f.appliedResult()
 }
 
-// legacyRulesAcceptTransfer reports whether the legacy rules would accept a
-// transfer. Only such a transfer raises the group's version. An older journald
-// that reads the same journal thus counts the same version, and ignores the
-// same decisions as outdated.
-func (f *recordApplier) legacyRulesAcceptTransfer(d *journal.Transfer) bool {
-	t := f.component.Term
-	if !f.group.has(feature.LastingTransfers) || t == nil || t.Yield != nil {
-		return false
-	}
-
-	legacy := *f.group
-	legacy.rulesVersion = 1
-	return legacy.transferRejection(f.component, d.To, d.Force, f.view.time) == ""
-}
-
 // transferRejection returns the reason for which a new transfer is rejected, or
 // "". If to is empty, it is a transfer to the best candidate.
 func (g *Group) transferRejection(c *Component, to string, force bool, now time.Time) string {

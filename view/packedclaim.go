@@ -2,7 +2,6 @@ package view
 
 import (
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // packedClaim is the claim of the newest term, without what the component has anyway. Where
@@ -73,34 +72,4 @@ func (f *recordApplier) applyOrderlyGrant(d *journal.Grant) bool {
 	f.beginTerm(d, false, originGrant)
 	c.Claim = packedClaim{Stated: n.Stated, Heard: n.Heard, Event: n.Events[0], HasLock: d.Lock != nil}
 	return true
-}
-
-// assumeClaim gives a claim to a reported term from before rule TermOrder, so that it
-// is compared and corrected like a later one.
-func (g *Group) assumeClaim(c *Component) {
-	if len(c.Terms) == 0 || c.Evidence != nil || c.FromObserver() || g.Policy.Election == policy.Managed {
-		return
-	}
-	since := c.Terms[len(c.Terms)-1]
-	c.Claim = packedClaim{Stated: since, Heard: since, HasLock: len(c.Locks) == 1, IsOver: c.Term == nil || c.Term.Released}
-
-	// Those rules may have let a late grant supersede the true leader.
-	if len(c.handoverState().Stopping) == 0 {
-		return
-	}
-	former := c.Handover.Stopping[len(c.Handover.Stopping)-1]
-	s := c.endedSession(former.Session)
-	if s == nil || s.Ended != c.Epoch || (c.Term != nil && c.Term.Follows() == s.ID) {
-		return
-	}
-	at := timestampOf(former.Closed)
-	c.keepClaim(&claim{Session: s.ID, Candidate: s.Candidate, Stated: at, Heard: at, HadTerm: true})
-	if c.Intent == nil {
-		return
-	}
-	for _, leader := range []*journal.LeaderInfo{c.Intent.Leader, c.Intent.Before} {
-		if leader != nil && leader.Session == s.ID {
-			c.Evidence.keepConfirm(keptConfirm{Leader: *leader, Attempt: lastAttemptOf(s.Attempts, s.Candidate), Sequence: s.Intent, At: at})
-		}
-	}
 }

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -89,24 +88,6 @@ func (g *Group) moveDeadlinesBack(step *ClockStep) {
 		if t := c.handoverState().Transfer; t != nil {
 			move(&t.Until)
 		}
-	}
-}
-
-// freezeReleasedFold follows a released client, whose time never goes back. It reads
-// the takeovers and its own group.
-func (v *View) freezeReleasedFold(g *Group, step *ClockStep) {
-	hasSeenOldClock := max(v.projectorEpoch, g.Changed) >= step.AheadSince
-	for _, c := range g.Components {
-		hasSeenOldClock = hasSeenOldClock || c.Changed >= step.AheadSince
-	}
-	if hasSeenOldClock && slices.ContainsFunc(slices.Collect(maps.Values(g.Candidates)), (*Candidate).mayFoldReleasedRules) {
-		v.beginReleasedFold(g)
-	}
-	if hasSeenOldClock && g.Released != nil {
-		if v.clock.Released == nil {
-			v.clock.Released = map[string]time.Time{}
-		}
-		v.clock.Released[g.Name] = maxTime(v.clock.Released[g.Name], step.From)
 	}
 }
 

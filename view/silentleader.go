@@ -199,15 +199,6 @@ func (g *Group) beginSilence(c *Component, since time.Time) {
 	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 }
 
-// assumeSilence gives its unknown time to an alert from before rule LeaderSilent had one.
-func (g *Group) assumeSilence(c *Component) {
-	for _, a := range c.Alerts {
-		if a.Name == alertLeaderSilent {
-			g.beginSilence(c, a.Since)
-		}
-	}
-}
-
 // endSilence ends the unknown time of a silent leader, if there is one. Nothing is left of it
 // if the leader turns out to have stopped at its last sign.
 func (c *Component) endSilence(at time.Time) {

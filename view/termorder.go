@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // A service's grant says "I hold the lock", and may arrive long after that was true. It opens
@@ -31,60 +30,6 @@ type ruling struct {
 	refusal   string // empty if the claim is the newer one
 	isGuess   bool   // neither revisions nor predecessors prove it
 	hasFallen bool   // it is the newer one despite a lower revision
-}
-
-const sessionIsOver = "the session has ended, or was refused"
-
-// applyReportedGrant handles the grant of a service.
-func (f *recordApplier) applyReportedGrant(d *journal.Grant) judgement {
-	if f.applyOrderlyGrant(d) {
-		return f.appliedResult()
-	}
-	wasPacked := f.component.Claim.Heard != 0
-	f.view.unpackClaim(f.component)
-	result := f.applyClaim(d)
-	if wasPacked || result.Verdict == Applied { // a repeated grant must not even change the form
-		f.view.packClaim(f.component)
-	}
-	return result
-}
-
-func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
-	c, n := f.component, f.newClaim(d)
-	if !c.Evidence.hasFallen() { // afterwards a late grant may have one of the old revisions
-		c.recordLockRevision(d.Lock)
-	}
-
-	isOpen := c.Term != nil && c.Term.Session == d.Session
-	ended := c.endedSession(d.Session)
-	earlier := c.Evidence.claimOf(d.Session)
-	isNews := earlier == nil || n.isNewsAfter(earlier)
-	switch {
-	case f.namesObservedHolder(d):
-		return f.acceptClaim(d, &n, ruling{})
-	case isOpen:
-		if isNews && d.Candidate == c.Term.Candidate {
-			f.noteRepeatedGrant(earlier)
-			f.renewClaim(&n, earlier)
-		}
-		return f.rejectOpenSession()
-	case !isNews, earlier == nil && ended != nil && ended.hadTerm():
-		return f.rejectSession(d, sessionIsOver)
-	case earlier == nil && (ended != nil || c.Evidence.isFollowed(&n)):
-		n.IsOver = true
-		return f.refuseClaim(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
-	case earlier == nil:
-		earlier = c.Evidence.sameHolding(&n)
-	}
-
-	if earlier != nil {
-		n.continues(earlier)
-	}
-	r := f.placeClaim(d, &n, earlier)
-	if r.refusal != "" {
-		return f.refuseClaim(d, &n, r)
-	}
-	return f.acceptClaim(d, &n, r)
 }
 
 // newestClaim returns the claim of the newest term. One that no service has reported has
@@ -199,114 +144,6 @@ func (e *evidence) risesAnew(n, newest *claim) bool {
 	}) != nil
 }
 
-// renewClaim notes that the holder of the open term has reported it again.
-func (f *recordApplier) renewClaim(n, earlier *claim) {
-	if earlier != nil {
-		n.continues(earlier)
-	}
-	n.HadTerm, n.IsOver = true, f.component.Term.Released
-	f.endPredecessor(n)
-	f.component.keepClaim(n)
-}
-
-// acceptClaim opens the term of a claim.
-func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgement {
-	c := f.component
-	ended := c.endedSession(d.Session)
-	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
-	isCorrection := ended != nil || r.hasFallen
-	if isCorrection || confirm != nil {
-		f.departFromReleasedRules()
-	}
-	if r.hasFallen {
-		c.mutableEvidence().FellAt, c.knownLock(&n.Lock).Revision = n.Heard, n.Lock.Revision
-	}
-	c.recordLockRevision(d.Lock)
-	var attempts []lastConfirmAttempt
-	if ended != nil {
-		attempts = ended.Attempts
-		c.removeTermOverlap(d.Session)
-	}
-
-	origin := f.originOf(d, false)
-	if r.isGuess && (isCorrection || origin == originGrant) {
-		origin = originGuess
-	}
-	f.beginTerm(d, false, origin)
-	n.HadTerm, n.Insists, c.Term.Attempts = true, 0, append(c.Term.Attempts, attempts...)
-	f.endPredecessor(n)
-	c.keepClaim(n)
-	if confirm != nil {
-		f.applyKeptConfirm(confirm)
-	}
-	return f.appliedResult()
-}
-
-// refuseClaim keeps a claim that opens no term, since it still tells about others.
-func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) judgement {
-	c := f.component
-	result := f.rejectSession(d, r.refusal)
-	if r.isGuess {
-		f.noteOverlap(Overlap{Session: n.Session, Since: f.view.time, IsGuess: true}, n.Candidate)
-	}
-	f.endPredecessor(n)
-	if t := c.Term; t != nil {
-		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.hasFallen() && n.hasHigherRevision(open) {
-			f.markOvertaken()
-		}
-	}
-	c.keepClaim(n)
-	return result
-}
-
-// rejectSession returns the verdict on a grant that comes too late, and remembers its session.
-func (f *recordApplier) rejectSession(d *journal.Grant, why string) judgement {
-	if c := f.component; c.endedSession(d.Session) == nil {
-		if !c.hasSeenHigherRevision(d.Lock) {
-			f.departFromReleasedRules()
-		}
-		f.refuseSession(d.Session, d.Candidate)
-	}
-	return f.result(Stale, why)
-}
-
-// endPredecessor notes that the session which a claim follows is over, unless that
-// session's own grant shows it to be the later one.
-func (f *recordApplier) endPredecessor(n *claim) {
-	c := f.component
-	if !n.namesPredecessor() {
-		return
-	}
-	if k := c.Evidence.claimOf(n.Follows); k != nil && !n.HadTerm && (k.hasHigherRevision(n) || k.Follows == n.Session) {
-		return
-	}
-	c.markOver(n.Follows)
-	c.endOverlap(n.Follows)
-	if c.Term != nil && c.Term.Session == n.Follows {
-		f.markOvertaken()
-	}
-}
-
-// markOvertaken notes that the open term is over, although its successor has opened none.
-func (f *recordApplier) markOvertaken() {
-	if t := f.component.Term; t.notes().OvertakenBy == 0 {
-		t.mutableNotes().OvertakenBy = f.record.Sequence
-	}
-}
-
-// endOvertakenTerm revokes such a term (rule Overtaken). That takes a record of its own,
-// since only an applied record changes terms.
-func (d *decider) endOvertakenTerm() {
-	t := d.component.Term
-	if t == nil || t.notes().OvertakenBy == 0 || d.group.Policy.Election == policy.Managed {
-		return
-	}
-	d.decidedEvents = []journal.Data{&journal.Revoke{
-		Session: t.Session, Candidate: t.Candidate, Reason: reasonLockLost, End: journal.EndUnmeasured, Decision: &journal.Decision{},
-	}}
-	d.causeSequences = []uint64{t.Notes.OvertakenBy}
-}
-
 // knownLock returns the highest known revision of a lock's kind, or nil.
 func (c *Component) knownLock(lock *journal.Lock) *journal.Lock {
 	for i := range c.Locks {
@@ -320,13 +157,4 @@ func (c *Component) knownLock(lock *journal.Lock) *journal.Lock {
 func (c *Component) hasSeenHigherRevision(lock *journal.Lock) bool {
 	known := c.knownLock(lock)
 	return known != nil && lock.Revision < known.Revision
-}
-
-// recordLockRevision keeps the highest revision of each kind of lock.
-func (c *Component) recordLockRevision(lock *journal.Lock) {
-	if known := c.knownLock(lock); known != nil {
-		known.Revision = max(known.Revision, lock.Revision)
-	} else if lock != nil {
-		c.Locks = keepNewest(append(c.Locks, *lock), maxShortListLength)
-	}
 }

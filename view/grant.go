@@ -1,0 +1,261 @@
+package view
+
+import (
+	"fmt"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// applyGrant handles a grant: it opens a term (rule Grant).
+func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
+	c := f.component
+	if why := f.voidReasonIfDecision(d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+	if d.Decision != nil && c.Term != nil && c.Term.Session != d.Session {
+		return f.result(Void,
+			"the term that it was to follow is still open: the revoke decided with it had no force")
+	}
+	if d.Decision == nil && f.group.Policy.Election == policy.Managed {
+		return f.refuseExternalGrant(d)
+	}
+
+	if f.mayBeOfForgottenSession(d) {
+		return f.result(Stale, "it is so old that its session may be forgotten; check the sender's clock")
+	}
+
+	observed := f.group.has(feature.ObservedElections) && f.role == journal.RoleObserver
+	if f.group.has(feature.TermOrder) && !observed && d.Decision == nil {
+		return f.applyReportedGrant(d)
+	}
+
+	// journald and its observers know the view, so their grants count in the order of
+	// arrival. The lock's revision is remembered even if the grant is rejected.
+	if !c.Evidence.hasFallen() || c.endedSession(d.Session) == nil { // else it may be one of the old revisions
+		c.recordLockRevision(d.Lock)
+	}
+	switch {
+	case !observed && f.namesObservedHolder(d):
+	case c.Term != nil && c.Term.Session == d.Session:
+		return f.rejectOpenSession()
+	case c.endedSession(d.Session) != nil:
+		return f.result(Stale, sessionIsOver)
+	case c.hasSeenHigherRevision(d.Lock):
+		return f.rejectSession(d, fmt.Sprintf("lock revision %d is lower than one seen before: "+
+			"somebody was granted it since, or its revisions began anew and it needs another kind",
+			d.Lock.Revision))
+	}
+	f.beginTerm(d, observed, f.originOf(d, observed))
+	return f.appliedResult()
+}
+
+func (f *recordApplier) rejectOpenSession() judgement {
+	return f.result(Duplicate, "the session is open already, held by "+f.component.Term.Candidate)
+}
+
+// originOf tells whether a grant vouches for the end of the open term.
+func (f *recordApplier) originOf(d *journal.Grant, observed bool) termOrigin {
+	c := f.component
+	follows := c.Term != nil && (d.Follows == c.Term.Session || d.Follows == journal.AnySession)
+	if f.group.has(feature.Follows) && (follows || (c.FromObserver() && !observed)) { // or the observer lags
+		return originGuardedTarget
+	}
+	return originGrant
+}
+
+// beginTerm makes the term of a grant the open one.
+func (f *recordApplier) beginTerm(d *journal.Grant, observed bool, origin termOrigin) {
+	c := f.component
+	switch {
+	case f.continuesHolding(d, observed):
+		f.renameTerm(d)
+	case c.IsSilent():
+		f.replaceSilentLeader(d, origin)
+	default:
+		f.supersedeTerm(d.Candidate, origin)
+		f.openTerm(d.Candidate, d.Session)
+	}
+	if f.group.has(feature.Follows) && d.Follows != "" {
+		c.Term.mutableNotes().Follows = d.Follows
+	}
+	if observed != c.FromObserver() {
+		c.mutableHandover().FromObserver = observed
+	}
+	if d.Decision != nil {
+		f.markElectedByJournald()
+	}
+	f.cancelPushesOfErasedEntries()
+}
+
+const sessionIsOver = "the session has ended, or was refused"
+
+// applyReportedGrant handles the grant of a service.
+func (f *recordApplier) applyReportedGrant(d *journal.Grant) judgement {
+	if f.applyOrderlyGrant(d) {
+		return f.appliedResult()
+	}
+	wasPacked := f.component.Claim.Heard != 0
+	f.view.unpackClaim(f.component)
+	result := f.applyClaim(d)
+	if wasPacked || result.Verdict == Applied { // a repeated grant must not even change the form
+		f.view.packClaim(f.component)
+	}
+	return result
+}
+
+func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
+	c, n := f.component, f.newClaim(d)
+	if !c.Evidence.hasFallen() { // afterwards a late grant may have one of the old revisions
+		c.recordLockRevision(d.Lock)
+	}
+
+	isOpen := c.Term != nil && c.Term.Session == d.Session
+	ended := c.endedSession(d.Session)
+	earlier := c.Evidence.claimOf(d.Session)
+	isNews := earlier == nil || n.isNewsAfter(earlier)
+	switch {
+	case f.namesObservedHolder(d):
+		return f.acceptClaim(d, &n, ruling{})
+	case isOpen:
+		if isNews && d.Candidate == c.Term.Candidate {
+			f.noteRepeatedGrant(earlier)
+			f.renewClaim(&n, earlier)
+		}
+		return f.rejectOpenSession()
+	case !isNews, earlier == nil && ended != nil && ended.hadTerm():
+		return f.rejectSession(d, sessionIsOver)
+	case earlier == nil && (ended != nil || c.Evidence.isFollowed(&n)):
+		n.IsOver = true
+		return f.refuseClaim(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
+	case earlier == nil:
+		earlier = c.Evidence.sameHolding(&n)
+	}
+
+	if earlier != nil {
+		n.continues(earlier)
+	}
+	r := f.placeClaim(d, &n, earlier)
+	if r.refusal != "" {
+		return f.refuseClaim(d, &n, r)
+	}
+	return f.acceptClaim(d, &n, r)
+}
+
+// renewClaim notes that the holder of the open term has reported it again.
+func (f *recordApplier) renewClaim(n, earlier *claim) {
+	if earlier != nil {
+		n.continues(earlier)
+	}
+	n.HadTerm, n.IsOver = true, f.component.Term.Released
+	f.endPredecessor(n)
+	f.component.keepClaim(n)
+}
+
+// acceptClaim opens the term of a claim.
+func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgement {
+	c := f.component
+	ended := c.endedSession(d.Session)
+	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
+	isCorrection := ended != nil || r.hasFallen
+	if isCorrection || confirm != nil {
+		f.departFromReleasedRules()
+	}
+	if r.hasFallen {
+		c.mutableEvidence().FellAt, c.knownLock(&n.Lock).Revision = n.Heard, n.Lock.Revision
+	}
+	c.recordLockRevision(d.Lock)
+	var attempts []lastConfirmAttempt
+	if ended != nil {
+		attempts = ended.Attempts
+		c.removeTermOverlap(d.Session)
+	}
+
+	origin := f.originOf(d, false)
+	if r.isGuess && (isCorrection || origin == originGrant) {
+		origin = originGuess
+	}
+	f.beginTerm(d, false, origin)
+	n.HadTerm, n.Insists, c.Term.Attempts = true, 0, append(c.Term.Attempts, attempts...)
+	f.endPredecessor(n)
+	c.keepClaim(n)
+	if confirm != nil {
+		f.applyKeptConfirm(confirm)
+	}
+	return f.appliedResult()
+}
+
+// refuseClaim keeps a claim that opens no term, since it still tells about others.
+func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) judgement {
+	c := f.component
+	result := f.rejectSession(d, r.refusal)
+	if r.isGuess {
+		f.noteOverlap(Overlap{Session: n.Session, Since: f.view.time, IsGuess: true}, n.Candidate)
+	}
+	f.endPredecessor(n)
+	if t := c.Term; t != nil {
+		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.hasFallen() && n.hasHigherRevision(open) {
+			f.markOvertaken()
+		}
+	}
+	c.keepClaim(n)
+	return result
+}
+
+// rejectSession returns the verdict on a grant that comes too late, and remembers its session.
+func (f *recordApplier) rejectSession(d *journal.Grant, why string) judgement {
+	if c := f.component; c.endedSession(d.Session) == nil {
+		if !c.hasSeenHigherRevision(d.Lock) {
+			f.departFromReleasedRules()
+		}
+		f.refuseSession(d.Session, d.Candidate)
+	}
+	return f.result(Stale, why)
+}
+
+// endPredecessor notes that the session which a claim follows is over, unless that
+// session's own grant shows it to be the later one.
+func (f *recordApplier) endPredecessor(n *claim) {
+	c := f.component
+	if !n.namesPredecessor() {
+		return
+	}
+	if k := c.Evidence.claimOf(n.Follows); k != nil && !n.HadTerm && (k.hasHigherRevision(n) || k.Follows == n.Session) {
+		return
+	}
+	c.markOver(n.Follows)
+	c.endOverlap(n.Follows)
+	if c.Term != nil && c.Term.Session == n.Follows {
+		f.markOvertaken()
+	}
+}
+
+// markOvertaken notes that the open term is over, although its successor has opened none.
+func (f *recordApplier) markOvertaken() {
+	if t := f.component.Term; t.notes().OvertakenBy == 0 {
+		t.mutableNotes().OvertakenBy = f.record.Sequence
+	}
+}
+
+// endOvertakenTerm revokes such a term (rule Overtaken). That takes a record of its own,
+// since only an applied record changes terms.
+func (d *decider) endOvertakenTerm() {
+	t := d.component.Term
+	if t == nil || t.notes().OvertakenBy == 0 || d.group.Policy.Election == policy.Managed {
+		return
+	}
+	d.decidedEvents = []journal.Data{&journal.Revoke{
+		Session: t.Session, Candidate: t.Candidate, Reason: reasonLockLost, End: journal.EndUnmeasured, Decision: &journal.Decision{},
+	}}
+	d.causeSequences = []uint64{t.Notes.OvertakenBy}
+}
+
+// recordLockRevision keeps the highest revision of each kind of lock.
+func (c *Component) recordLockRevision(lock *journal.Lock) {
+	if known := c.knownLock(lock); known != nil {
+		known.Revision = max(known.Revision, lock.Revision)
+	} else if lock != nil {
+		c.Locks = keepNewest(append(c.Locks, *lock), maxShortListLength)
+	}
+}
