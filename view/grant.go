@@ -27,12 +27,16 @@ func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 	}
 
 	observed := f.group.has(feature.ObservedElections) && f.role == journal.RoleObserver
-	if f.group.has(feature.TermOrder) && !observed && d.Decision == nil {
-		return f.applyReportedGrant(d)
+	if observed || d.Decision != nil || !f.group.has(feature.TermOrder) {
+		return f.applyGrantAsItArrives(d, observed)
 	}
+	return f.applyReportedGrant(d)
+}
 
-	// journald and its observers know the view, so their grants count in the order of
-	// arrival. The lock's revision is remembered even if the grant is rejected.
+// applyGrantAsItArrives handles the grants of journald and its observers, which know the view.
+// The lock's revision is remembered even if the grant is rejected.
+func (f *recordApplier) applyGrantAsItArrives(d *journal.Grant, observed bool) judgement {
+	c := f.component
 	if !c.Evidence.hasFallen() || c.endedSession(d.Session) == nil { // else it may be one of the old revisions
 		c.recordLockRevision(d.Lock)
 	}
@@ -93,9 +97,6 @@ const sessionIsOver = "the session has ended, or was refused"
 
 // applyReportedGrant handles the grant of a service.
 func (f *recordApplier) applyReportedGrant(d *journal.Grant) judgement {
-	if f.applyOrderlyGrant(d) {
-		return f.appliedResult()
-	}
 	wasPacked := f.component.Claim.Heard != 0
 	f.view.unpackClaim(f.component)
 	result := f.applyClaim(d)
@@ -105,6 +106,7 @@ func (f *recordApplier) applyReportedGrant(d *journal.Grant) judgement {
 	return result
 }
 
+// applyClaim sorts out the grants of sessions that are open or over. All others are ruled on in termorder.go.
 func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	c, n := f.component, f.newClaim(d)
 	if !c.Evidence.hasFallen() { // afterwards a late grant may have one of the old revisions
@@ -117,7 +119,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	isNews := earlier == nil || n.isNewsAfter(earlier)
 	switch {
 	case f.namesObservedHolder(d):
-		return f.acceptClaim(d, &n, ruling{})
+		return f.applyRuling(d, &n, ruling{})
 	case isOpen:
 		if isNews && d.Candidate == c.Term.Candidate {
 			f.noteRepeatedGrant(earlier)
@@ -128,7 +130,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 		return f.rejectSession(d, sessionIsOver)
 	case earlier == nil && (ended != nil || c.Evidence.isFollowed(&n)):
 		n.IsOver = true
-		return f.refuseClaim(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
+		return f.applyRuling(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
 	case earlier == nil:
 		earlier = c.Evidence.sameHolding(&n)
 	}
@@ -136,26 +138,30 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	if earlier != nil {
 		n.continues(earlier)
 	}
-	r := f.placeClaim(d, &n, earlier)
-	if r.refusal != "" {
-		return f.refuseClaim(d, &n, r)
-	}
-	return f.acceptClaim(d, &n, r)
+	return f.applyRuling(d, &n, rule(contest{
+		component: c, claim: n, earlier: earlier, newest: c.newestClaim(),
+		sender: f.group.Candidates[d.Candidate], isSameHolding: f.continuesHolding(d, false),
+	}))
 }
 
-// renewClaim notes that the holder of the open term has reported it again.
-func (f *recordApplier) renewClaim(n, earlier *claim) {
-	if earlier != nil {
-		n.continues(earlier)
-	}
-	n.HadTerm, n.IsOver = true, f.component.Term.Released
-	f.endPredecessor(n)
-	f.component.keepClaim(n)
-}
-
-// acceptClaim opens the term of a claim.
-func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgement {
+// applyRuling opens the term of a claim, or refuses it. A refused claim is kept too, since
+// it tells about others, and its holder may report again.
+func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgement {
 	c := f.component
+	n.Insists = r.insists
+	if r.refusal != "" {
+		result := f.rejectSession(d, r.refusal)
+		if r.isGuess {
+			f.noteOverlap(Overlap{Session: n.Session, Since: f.view.time, IsGuess: true}, n.Candidate)
+		}
+		f.endPredecessor(n)
+		if c.isOvertakenBy(n) {
+			f.markOvertaken()
+		}
+		c.keepClaim(n)
+		return result
+	}
+
 	ended := c.endedSession(d.Session)
 	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
 	isCorrection := ended != nil || r.hasFallen
@@ -177,8 +183,9 @@ func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgem
 		origin = originGuess
 	}
 	f.beginTerm(d, false, origin)
-	n.HadTerm, n.Insists, c.Term.Attempts = true, 0, append(c.Term.Attempts, attempts...)
+	n.HadTerm, c.Term.Attempts = true, append(c.Term.Attempts, attempts...)
 	f.endPredecessor(n)
+	f.view.lendEvidence(c)
 	c.keepClaim(n)
 	if confirm != nil {
 		f.applyKeptConfirm(confirm)
@@ -186,21 +193,23 @@ func (f *recordApplier) acceptClaim(d *journal.Grant, n *claim, r ruling) judgem
 	return f.appliedResult()
 }
 
-// refuseClaim keeps a claim that opens no term, since it still tells about others.
-func (f *recordApplier) refuseClaim(d *journal.Grant, n *claim, r ruling) judgement {
-	c := f.component
-	result := f.rejectSession(d, r.refusal)
-	if r.isGuess {
-		f.noteOverlap(Overlap{Session: n.Session, Since: f.view.time, IsGuess: true}, n.Candidate)
+// isOvertakenBy reports whether a claim's revision shows that the open term is over.
+func (c *Component) isOvertakenBy(n *claim) bool {
+	if c.Term == nil || c.Evidence.hasFallen() {
+		return false
 	}
+	open := c.Evidence.claimOf(c.Term.Session)
+	return open != nil && n.hasHigherRevision(open)
+}
+
+// renewClaim notes that the holder of the open term has reported it again.
+func (f *recordApplier) renewClaim(n, earlier *claim) {
+	if earlier != nil {
+		n.continues(earlier)
+	}
+	n.HadTerm, n.IsOver = true, f.component.Term.Released
 	f.endPredecessor(n)
-	if t := c.Term; t != nil {
-		if open := c.Evidence.claimOf(t.Session); open != nil && !c.Evidence.hasFallen() && n.hasHigherRevision(open) {
-			f.markOvertaken()
-		}
-	}
-	c.keepClaim(n)
-	return result
+	f.component.keepClaim(n)
 }
 
 // rejectSession returns the verdict on a grant that comes too late, and remembers its session.

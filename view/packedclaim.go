@@ -1,9 +1,5 @@
 package view
 
-import (
-	"github.com/leadership-journal/journald/journal"
-)
-
 // packedClaim is the claim of the newest term, without what the component has anyway. Where
 // terms end in order that is all the evidence, and this form takes a tenth of the memory.
 type packedClaim struct {
@@ -25,11 +21,16 @@ func (v *View) unpackClaim(c *Component) {
 	if p.HasLock && len(c.Locks) > 0 {
 		k.Lock = c.Locks[0]
 	}
+	v.lendEvidence(c)
+	c.Claim = packedClaim{}
+	c.keepClaim(&k)
+}
+
+// lendEvidence spares a claim that will probably be packed again its allocations.
+func (v *View) lendEvidence(c *Component) {
 	if c.Evidence == nil {
 		c.Evidence, v.spareEvidence = v.spareEvidence, nil
 	}
-	c.Claim = packedClaim{}
-	c.keepClaim(&k)
 }
 
 // packClaim replaces a component's claims if a packed one can say the same.
@@ -49,27 +50,4 @@ func (v *View) packClaim(c *Component) {
 	if e.isEmpty() {
 		c.Evidence, v.spareEvidence = nil, e
 	}
-}
-
-// applyOrderlyGrant opens the term of a grant that is the first, or plainly comes after a revoked
-// one, and reports whether it has. It is applyClaim for the usual case, without the unpacking.
-func (f *recordApplier) applyOrderlyGrant(d *journal.Grant) bool {
-	c := f.component
-	isFirst := c.Epoch == 0 && c.Handover == nil && len(c.Sessions)+len(c.Locks) == 0
-	if c.Term != nil || c.Evidence != nil || (!c.Claim.IsOver && !isFirst) || d.Follows != "" || c.endedSession(d.Session) != nil {
-		return false
-	}
-	n := f.newClaim(d)
-	isNewer := min(n.Stated, n.Heard) >= c.Claim.Stated
-	if d.Lock != nil {
-		isNewer = c.Claim.HasLock && len(c.Locks) > 0 && c.Locks[0].Kind == d.Lock.Kind && c.Locks[0].Revision < d.Lock.Revision
-	}
-	if !isFirst && (!isNewer || c.LastEndedTerm() == nil) {
-		return false
-	}
-	c.recordLockRevision(d.Lock)
-	c.Claim = packedClaim{}
-	f.beginTerm(d, false, originGrant)
-	c.Claim = packedClaim{Stated: n.Stated, Heard: n.Heard, Event: n.Events[0], HasLock: d.Lock != nil}
-	return true
 }

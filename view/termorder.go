@@ -7,29 +7,213 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// A service's grant says "I hold the lock", and may arrive long after that was true. It opens
-// a term only if it is newer than the newest one: by the lock's revision, else by the chain of
-// predecessors, else by the times of the reports (rule TermOrder).
+// A service's grant says "I hold the lock", and may arrive long after that was true. So it opens
+// a term only if it is newer than the newest one (rule TermOrder). That takes three steps:
+//
+//	compare      finds it newer, older or unproven, by the lock's revision and the predecessors
+//	grounds      has the reasons for which an older or unproven claim wins all the same
+//	applyRuling  changes the state; it is in grant.go, and nothing here changes any
 //
 // Times can be wrong, and revisions can begin anew. One late report looks just like either, but
 // a former leader falls silent, while the true one goes on reporting. So a session that has only
 // lost a comparison stays in doubt, and a further report can put it first (rule Correction).
 
-const (
-	// longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
-	longestDelay = 5 * time.Minute
+// contest is a claim beside the newest term.
+type contest struct {
+	component *Component
+	claim     claim
+	earlier   *claim // the holder's previous report, or nil
+	newest    claim
+	sender    *Candidate // nil if the group does not know it
+	// isSameHolding is set if the claim is the open term under other names (rule OneHolding).
+	isSameHolding bool
+}
 
-	// A holder must report against a higher revision for this long, before revisions count as
-	// fallen. One that was deposed, or whose clock is wrong, needs longestDelay.
-	revisionsFallAfter = 10 * time.Second
-	seriesFallsAfter   = time.Minute // the same for a series of holders
+// claimOrder is what revisions and predecessors prove about a claim.
+type claimOrder int
+
+const (
+	newerClaim claimOrder = iota
+	olderClaim
+	unprovenClaim
 )
 
-// ruling is the place of a claim beside the newest term.
+func (k *contest) compare() claimOrder {
+	n, e := &k.claim, k.component.Evidence
+	mayPredateFall := e.hasFallen() && n.Stated < e.FellAt // then its high revision may be one of the old ones
+	switch {
+	case k.component.hasSeenHigherRevision(&n.Lock):
+		return olderClaim
+	case n.hasHigherRevision(&k.newest) && !mayPredateFall:
+		return newerClaim
+	case k.newest.Session == "", e.descends(n, k.newest.Session), k.isSameHolding:
+		return newerClaim
+	}
+	return unprovenClaim
+}
+
+// ground is a reason to accept a claim that is not proven to be newer.
+type ground struct {
+	name      string
+	overrules claimOrder
+	wait      time.Duration // for which the reports must have gone on
+	holds     func(k contest, wait time.Duration) bool
+}
+
+// longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
+const longestDelay = 5 * time.Minute
+
+// grounds has the rows of the table in docs/internals/rules.md. One of them is enough.
+func grounds() [9]ground {
+	return [...]ground{
+		{"LaterReport", unprovenClaim, 0, isLaterReport},
+		{"SteadyLag", unprovenClaim, 0, hasSteadyLag},
+		{"LongLag", unprovenClaim, clockTolerance, hasLongLag},
+		{"KnownSlowClock", unprovenClaim, 2 * clockTolerance, hasKnownSlowClock},
+		{"OlderClient", unprovenClaim, 0, isFromOlderClient},
+		{"Predecessors", olderClaim, 0, followsHigherRevision},
+		{"NewHolderPersists", olderClaim, 10 * time.Second, newHolderPersists},
+		{"RisingRevisions", olderClaim, time.Minute, revisionsRiseAnew},
+		{"AnyHolderPersists", olderClaim, longestDelay, holderPersists},
+	}
+}
+
+// ruling is the outcome of a contest.
 type ruling struct {
-	refusal   string // empty if the claim is the newer one
-	isGuess   bool   // neither revisions nor predecessors prove it
-	hasFallen bool   // it is the newer one despite a lower revision
+	refusal   string    // empty if the claim wins
+	isGuess   bool      // neither revisions nor predecessors prove it
+	hasFallen bool      // it wins despite a lower revision, so the lock's store was rebuilt or restored
+	insists   timestamp // the new value of claim.Insists
+}
+
+func rule(k contest) ruling {
+	order, n := k.compare(), &k.claim
+	if order == newerClaim {
+		return ruling{}
+	}
+	if order == olderClaim {
+		k.newest.Heard = k.higherRevisionHeard()
+		n.Insists = k.insistsSince()
+	}
+	for _, g := range grounds() {
+		if g.overrules == order && g.holds(k, g.wait) {
+			return ruling{isGuess: true, hasFallen: order == olderClaim}
+		}
+	}
+
+	if order == olderClaim {
+		why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
+			"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
+		return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard, insists: n.Insists}
+	}
+	why := fmt.Sprintf("it is dated %s, before the last report of session %s; if %s still leads, it must report again",
+		formatTime(n.reportedAt()), k.newest.Session, n.Candidate)
+	return ruling{refusal: why, isGuess: true, insists: n.Insists}
+}
+
+func isLaterReport(k contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
+
+// hasSteadyLag tells a wrong clock from a delay: reports from a buffer arrive together, while
+// misdated ones keep their distance. A publisher with evidence is promised more, so its lag must be long too.
+func hasSteadyLag(k contest, _ time.Duration) bool {
+	if k.claim.hasEvidence() {
+		return k.isMisdated()
+	}
+	return k.earlier != nil && k.claim.keepsPaceWith(k.earlier)
+}
+
+func hasLongLag(k contest, wait time.Duration) bool {
+	if k.earlier == nil || k.claim.hasEvidence() {
+		return false
+	}
+	return time.Duration(k.claim.Heard-k.earlier.Heard) >= wait && min(k.claim.lag(), k.earlier.lag()) > longestDelay
+}
+
+func hasKnownSlowClock(k contest, wait time.Duration) bool {
+	if !k.mayCountAtArrival() || k.sender.Clock == nil {
+		return false
+	}
+	return k.sender.Clock.hasLag(k.claim.lag()) && k.claim.Heard.time().Sub(k.sender.Clock.HeardAt) > wait
+}
+
+// isFromOlderClient holds for a client that would not see a refusal, and so never report again.
+func isFromOlderClient(k contest, _ time.Duration) bool {
+	return k.mayCountAtArrival() && k.sender.mayFoldReleasedRules()
+}
+
+// followsHigherRevision takes a second report or a second term, so that no single event wins.
+func followsHigherRevision(k contest, _ time.Duration) bool {
+	isCorroborated := k.earlier != nil || k.claim.Follows != k.newest.Session
+	return isCorroborated && k.newest.hasHigherRevision(&k.claim) && k.component.Evidence.descends(&k.claim, k.newest.Session)
+}
+
+// newHolderPersists leaves out a holder that was deposed or has a wrong clock, which may only be slow to notice its loss.
+func newHolderPersists(k contest, wait time.Duration) bool {
+	return !k.claim.HadTerm && !k.claim.isFromFuture() && !k.isMisdated() && holderPersists(k, wait)
+}
+
+func holderPersists(k contest, wait time.Duration) bool {
+	return k.claim.Insists != 0 && time.Duration(k.claim.Heard-k.claim.Insists) >= wait
+}
+
+// revisionsRiseAnew holds for the third of rising revisions that are all reported after the
+// higher one. Short terms show a fall this way, since none lasts until its second report.
+func revisionsRiseAnew(k contest, wait time.Duration) bool {
+	e, third := k.component.Evidence, &k.claim
+	counts := func(n *claim) bool { return n.Insists > k.newest.Heard && !n.HadTerm && !n.isFromFuture() }
+	precedes := func(n, next *claim) bool { return counts(n) && next.hasHigherRevision(n) && n.Stated < next.Stated }
+	second := e.find(func(n *claim) bool { return precedes(n, third) })
+	return counts(third) && second != nil && e.find(func(first *claim) bool {
+		return precedes(first, second) && time.Duration(third.Heard-first.Insists) >= wait
+	}) != nil
+}
+
+// higherRevisionHeard returns the arrival of the last report against which an older claim must persist.
+func (k *contest) higherRevisionHeard() timestamp {
+	successor := k.component.Evidence.find(func(n *claim) bool { return n.hasHigherRevision(&k.claim) })
+	if successor != nil && !k.newest.hasHigherRevision(&k.claim) { // it has no term, since it was over on arrival
+		return max(k.newest.Heard, successor.Heard)
+	}
+	return k.newest.Heard
+}
+
+// insistsSince returns the arrival of the holder's first report that was made after the last one with a higher
+// revision, or 0. A former leader with a right clock has made none, however late its reports arrive.
+func (k *contest) insistsSince() timestamp {
+	switch n := &k.claim; {
+	case n.Stated <= k.newest.Heard && !k.isMisdated():
+		return 0
+	case n.Insists <= k.newest.Heard:
+		return n.Heard
+	default:
+		return n.Insists
+	}
+}
+
+// isMisdated reports whether two reports lag alike, and by more than any delay.
+func (k *contest) isMisdated() bool {
+	return k.earlier != nil && k.claim.keepsPaceWith(k.earlier) && k.claim.lag() > longestDelay
+}
+
+// mayCountAtArrival reports whether what is known of the sender may replace the time in its grant.
+func (k *contest) mayCountAtArrival() bool {
+	return k.sender != nil && !k.claim.namesPredecessor() && !k.component.Evidence.hasFallen()
+}
+
+func (n *claim) hasEvidence() bool { return n.namesPredecessor() || n.hasLock() }
+
+// isBefore compares the times of two reports. One in whole seconds, as from a shell, may
+// have been made at any time in its second.
+func (n *claim) isBefore(other *claim) bool {
+	at := n.reportedAt()
+	if at.Nanosecond() == 0 {
+		return at.Before(other.reportedAt().Truncate(time.Second))
+	}
+	return at.Before(other.reportedAt())
+}
+
+func (n *claim) keepsPaceWith(earlier *claim) bool {
+	return (n.lag() - earlier.lag()).Abs() < min(clockTolerance, time.Duration(n.Stated-earlier.Stated)/2)
 }
 
 // newestClaim returns the claim of the newest term. One that no service has reported has
@@ -45,103 +229,6 @@ func (c *Component) newestClaim() claim {
 		newest.Heard = newest.Stated
 	}
 	return newest
-}
-
-// placeClaim compares a claim with the newest term. earlier is the holder's previous report, or nil.
-func (f *recordApplier) placeClaim(d *journal.Grant, n, earlier *claim) ruling {
-	c, newest := f.component, new(f.component.newestClaim())
-	switch {
-	case c.hasSeenHigherRevision(&n.Lock):
-		return c.placeLowerRevision(n, earlier, newest)
-	case n.hasHigherRevision(newest) && (!c.Evidence.hasFallen() || n.Stated >= c.Evidence.FellAt): // else it may be an old one
-		return ruling{}
-	case newest.Session == "", c.Evidence.descends(n, newest.Session), f.continuesHolding(d, false):
-		return ruling{}
-	case !n.isBefore(newest), n.showsWrongClock(earlier), f.ignoresTimeOf(n):
-		return ruling{isGuess: true}
-	}
-	return ruling{isGuess: true, refusal: fmt.Sprintf("it is dated %s, before the last report of session %s; "+
-		"if %s still leads, it must report again", formatTime(n.reportedAt()), newest.Session, n.Candidate)}
-}
-
-// isBefore compares the times of two reports. One in whole seconds, as from a shell, may
-// have been made at any time in its second.
-func (n *claim) isBefore(other *claim) bool {
-	at := n.reportedAt()
-	if at.Nanosecond() == 0 {
-		return at.Before(other.reportedAt().Truncate(time.Second))
-	}
-	return at.Before(other.reportedAt())
-}
-
-// showsWrongClock reports whether a holder's second report is more likely misdated than late.
-// Reports from a buffer arrive together, while those of a wrong clock keep their distance.
-func (n *claim) showsWrongClock(earlier *claim) bool {
-	switch {
-	case earlier == nil:
-		return false
-	case n.namesPredecessor(), n.hasLock(): // a publisher with evidence is promised more, so it takes both signs
-		return n.keepsPaceWith(earlier) && n.lag() > longestDelay
-	}
-	hasComeAlone := time.Duration(n.Heard-earlier.Heard) >= clockTolerance
-	return n.keepsPaceWith(earlier) || (hasComeAlone && min(n.lag(), earlier.lag()) > longestDelay)
-}
-
-func (n *claim) keepsPaceWith(earlier *claim) bool {
-	return (n.lag() - earlier.lag()).Abs() < min(clockTolerance, time.Duration(n.Stated-earlier.Stated)/2)
-}
-
-// ignoresTimeOf reports whether a grant without a named predecessor counts at its arrival.
-// It does if the candidate's clock is known to be slow. It also does if the candidate may fold its
-// group by older rules, since it would not see the refusal, and so never report again.
-func (f *recordApplier) ignoresTimeOf(n *claim) bool {
-	k := f.group.Candidates[n.Candidate]
-	if k == nil || n.namesPredecessor() || f.component.Evidence.hasFallen() {
-		return false
-	}
-	return k.mayFoldReleasedRules() || (k.Clock != nil && k.Clock.hasLag(n.lag()) && f.view.time.Sub(k.Clock.HeardAt) > 2*clockTolerance)
-}
-
-// placeLowerRevision refuses a claim, unless it shows that the lock's store was rebuilt or
-// restored. It updates n.Insists.
-func (c *Component) placeLowerRevision(n, earlier, newest *claim) ruling {
-	// A former leader made all its reports before its successor's was stored. With a right
-	// clock it therefore never insists, however late they arrive.
-	if successor := c.Evidence.find(func(k *claim) bool { return k.hasHigherRevision(n) }); successor != nil && !newest.hasHigherRevision(n) {
-		newest.Heard = max(newest.Heard, successor.Heard) // the successor has no term, since it was over on arrival
-	}
-	isMisdated := earlier != nil && n.keepsPaceWith(earlier) && n.lag() > longestDelay
-	switch {
-	case n.Stated <= newest.Heard && !isMisdated:
-		n.Insists = 0
-	case n.Insists <= newest.Heard:
-		n.Insists = n.Heard
-	}
-
-	patience := revisionsFallAfter
-	if n.HadTerm || n.isFromFuture() || isMisdated {
-		patience = longestDelay
-	}
-	hasInsisted := n.Insists != 0 && time.Duration(n.Heard-n.Insists) >= patience
-	isCorroborated := earlier != nil || n.Follows != newest.Session
-	isSuccessor := isCorroborated && newest.hasHigherRevision(n) && c.Evidence.descends(n, newest.Session)
-	if hasInsisted || isSuccessor || c.Evidence.risesAnew(n, newest) {
-		return ruling{isGuess: true, hasFallen: true}
-	}
-	why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
-		"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
-	return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard}
-}
-
-// risesAnew reports whether a claim is the third of rising revisions that insist against the
-// newest term. Short terms show a fall this way, since none lasts until its second report.
-func (e *evidence) risesAnew(n, newest *claim) bool {
-	insists := func(k *claim) bool { return k.Insists > newest.Heard && !k.HadTerm && !k.isFromFuture() }
-	precedes := func(k, next *claim) bool { return insists(k) && next.hasHigherRevision(k) && k.Stated < next.Stated }
-	second := e.find(func(k *claim) bool { return precedes(k, n) })
-	return insists(n) && second != nil && e.find(func(first *claim) bool {
-		return precedes(first, second) && time.Duration(n.Heard-first.Insists) >= seriesFallsAfter
-	}) != nil
 }
 
 // knownLock returns the highest known revision of a lock's kind, or nil.

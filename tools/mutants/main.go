@@ -35,7 +35,7 @@ type area struct {
 // areas names only quick tests. It leaves out the pinned hashes, which show a change but not the promise that it breaks.
 func areas() []area {
 	return []area{
-		{"order", "view", `^(termorder|claims|packedclaim|earlyconfirm)\.go$`,
+		{"order", "view", `^(termorder|grant|claims|packedclaim|earlyconfirm)\.go$`,
 			`Stories/^(order-|order$|terms|confirms)|LimitOf|OlderRules|LateReports|RepeatedGrant|Evidence|ReleasedFold`},
 		{"yields", "view", `^yields\.go$`, `Stories/^(yields|orders|silence|managed)|IgnoredYield|MustYield|YieldR|YieldWaits`},
 		{"elections", "view", `^elections\.go$`, `Stories/managed|ElectedSession|^TestElection|FirstElection|LockDelay`},
