@@ -1,15 +1,11 @@
 package view
 
 import (
-	"reflect"
 	"slices"
-	"strconv"
 	"time"
 )
 
-// This file changes the dates in the state after a [ClockStep]. It finds them by reflection, so
-// that a new field can't be overlooked. A time is taken for the date of a past event, unless
-// its field has the tag clock:"-".
+// This file changes the dates in the state after a [ClockStep]. The list of them is in dates.go.
 
 // moveDatesBack gives the time after a step to all events that would lie in the future.
 // Timers that count from them start again.
@@ -58,7 +54,7 @@ func (v *View) restoreDates(step *ClockStep) {
 // restoreEndedTerm restores the start of the term that was open at a step, if it has become a session since.
 func (v *View) restoreEndedTerm(g *Group, c *Component, step *ClockStep) {
 	i := slices.IndexFunc(c.Sessions, func(s Session) bool { return s.Epoch != 0 && s.Epoch < step.Sequence && s.Ended >= step.Sequence })
-	if since, ok := v.clock.Moved[strconv.Quote(g.Name)+".Components"+strconv.Quote(c.Name)+".Term.Since"]; ok && i >= 0 {
+	if since, ok := v.clock.Moved[termStartKey(g, c)]; ok && i >= 0 {
 		c.Sessions[i].Since = timestampOf(since)
 	}
 }
@@ -96,52 +92,11 @@ type dateChange func(path []byte, c *Component, at time.Time) time.Time
 
 // redate changes all dates of a group, and drops what was derived from them.
 func (v *View) redate(g *Group, change dateChange) {
-	change.walk([]byte(strconv.Quote(g.Name)), nil, reflect.ValueOf(g))
+	dateWalk{change: change}.group(g)
 	g.hashCache.valid, g.queue.alertsAt, g.queue.yields = false, time.Time{}, nil
 	v.RequeueGroup(g.Name)
 	g.queue.groupQueuedAt = v.time
 	for i := range g.queue.unsifted {
 		g.queue.unsifted[i].since, g.queue.unsifted[i].isCachedHashValid = timestampOf(v.time), false
-	}
-}
-
-func (change dateChange) walk(path []byte, c *Component, value reflect.Value) {
-	switch kind := value.Kind(); {
-	case kind == reflect.Pointer && !value.IsNil():
-		change.walk(path, c, value.Elem())
-	case kind == reflect.Slice:
-		for i := range value.Len() {
-			change.walk(strconv.AppendInt(path, int64(i), 10), c, value.Index(i))
-		}
-	case kind == reflect.Map:
-		for key, element := range value.Seq2() {
-			copied := reflect.New(element.Type()).Elem()
-			copied.Set(element)
-			if change.walk(strconv.AppendQuote(path, key.String()), c, copied); element.Kind() == reflect.Struct {
-				value.SetMapIndex(key, copied)
-			}
-		}
-	case kind == reflect.Struct, kind == reflect.Int64:
-		change.visit(path, c, value)
-	}
-}
-
-func (change dateChange) visit(path []byte, c *Component, value reflect.Value) {
-	switch p := value.Addr().Interface().(type) {
-	case *time.Time:
-		*p = change(path, c, *p)
-	case *timestamp:
-		*p = timestampOf(change(path, c, p.time()))
-	case *Component:
-		c = p
-	}
-	// Types of other packages are parts of events, which others read too.
-	if value.Kind() != reflect.Struct || value.Type().PkgPath() != reflect.TypeFor[View]().PkgPath() {
-		return
-	}
-	for i := range value.NumField() {
-		if field := value.Type().Field(i); field.IsExported() && field.Tag.Get("clock") != "-" {
-			change.walk(append(append(path, '.'), field.Name...), c, value.Field(i))
-		}
 	}
 }
