@@ -117,6 +117,8 @@ type Stale struct {
 type Alert struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	// Subject tells apart the occasions of an alert that is raised anew for each.
+	Subject string `json:"subject,omitzero"`
 	// Renewed is the holder's last renewal, if NoLeader is raised for an open
 	// term with an expired lease.
 	Renewed time.Time `json:"renewed,omitzero"`

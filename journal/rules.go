@@ -348,6 +348,7 @@ func (d *Stale) validate(c *checker) {
 func (d *Alert) validate(c *checker) {
 	c.time("renewed", d.Renewed)
 	c.time("proven", d.Proven)
+	c.text("subject", d.Subject, 0)
 	c.end("end", d.End)
 	c.name("name", d.Name, printable)
 	c.reason(d.Reason, required)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -538,6 +539,20 @@ func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
 	if !isAlertActive(d.alerts(), name) {
 		d.decidedEvents = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
 		d.causeSequences = sequenceAsCauseList(cause)
+	}
+}
+
+// raiseAlertAbout raises an alert for a subject. One for another subject is cleared first, for the
+// reason superseded. headline is the part of the alert's reason that goes with its subject.
+func (d *decider) raiseAlertAbout(next *journal.Alert, cause uint64, headline, superseded string) {
+	i := slices.IndexFunc(d.alerts(), func(a Alert) bool { return a.Name == next.Name })
+	if i < 0 {
+		if !d.group.has(feature.FactualAlerts) {
+			next.Subject = ""
+		}
+		d.decidedEvents, d.causeSequences = []journal.Data{next}, sequenceAsCauseList(cause)
+	} else if raised := &d.alerts()[i]; raised.Subject != next.Subject && !raised.isOldWithHeadline(headline) {
+		d.clearAlert(next.Name, superseded, 0)
 	}
 }
 

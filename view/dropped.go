@@ -2,10 +2,10 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // An order may be accepted and yet never be carried out, long after its sender has
@@ -68,9 +68,8 @@ func (d *decider) updateOrderDroppedAlert() {
 		d.clearAlert(alertOrderDropped, "there is a newer order", 0)
 	case d.deadlinePassed(last.At.Add(droppedShownFor)):
 		d.clearAlert(alertOrderDropped, "an hour has passed; the order stays dropped", 0)
-	case slices.ContainsFunc(d.alerts(), func(a Alert) bool { return a.Name == alertOrderDropped && a.Reason != last.Says }):
-		d.clearAlert(alertOrderDropped, "another order was dropped since", 0)
 	default:
-		d.raiseAlert(alertOrderDropped, last.Sequence, func() string { return last.Says })
+		alert := &journal.Alert{Name: alertOrderDropped, Subject: fmt.Sprint("record ", last.Sequence), Reason: last.Says}
+		d.raiseAlertAbout(alert, last.Sequence, last.Says, "another order was dropped since")
 	}
 }

@@ -142,11 +142,9 @@ func (d *decider) updateCandidateFailingAlert() {
 		return
 	}
 	slices.Sort(names)
-	subject := "the terms of " + truncate(strings.Join(names, ", ")) + " keep failing"
-	if slices.ContainsFunc(g.Alerts, func(a Alert) bool { return a.Name == alertCandidateFailing && !strings.HasPrefix(a.Reason, subject) }) {
-		d.clearAlert(alertCandidateFailing, "a new alert follows, since now "+subject, 0)
-		return
-	}
-	first := g.Candidates[names[0]].Failed
-	d.raiseAlert(alertCandidateFailing, first.Sequence, func() string { return fmt.Sprintf("%s; on %s, %s", subject, names[0], first.Report) })
+	subject, first := truncate(strings.Join(names, ", ")), g.Candidates[names[0]].Failed
+	headline := "the terms of " + subject + " keep failing"
+	reason := fmt.Sprintf("%s; on %s, %s", headline, names[0], first.Report)
+	alert := &journal.Alert{Name: alertCandidateFailing, Subject: subject, Reason: reason}
+	d.raiseAlertAbout(alert, first.Sequence, headline, "a new alert follows, since now "+headline)
 }

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"strings"
+
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -45,4 +47,9 @@ func (g *Group) assumeSilence(c *Component) {
 			g.beginSilence(c, a.Since)
 		}
 	}
+}
+
+// isOldWithHeadline compares an alert from the rules that gave it no subject.
+func (a *Alert) isOldWithHeadline(headline string) bool {
+	return a.Subject == "" && strings.HasPrefix(a.Reason, headline)
 }

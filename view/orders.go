@@ -426,6 +426,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 
 	*list = append(*list, Alert{
 		Name:     d.Name,
+		Subject:  d.Subject,
 		Reason:   d.Reason,
 		Sequence: f.record.Sequence,
 		Since:    f.view.time,

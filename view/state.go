@@ -388,6 +388,7 @@ type Transfer struct {
 type Alert struct {
 	Name     string    `json:"name"`
 	Reason   string    `json:"reason"`
+	Subject  string    `json:"subject,omitzero"` // see [journal.Alert]
 	Sequence uint64    `json:"sequence"`
 	Since    time.Time `json:"since"`
 }

@@ -70,9 +70,8 @@ func (n *notification) explain(a *why.Answer) {
 		return
 	}
 	a.Points = slices.DeleteFunc(a.Points, func(p why.Point) bool {
-		_, failure, hasFailed := strings.Cut(n.Reason, " failed: ")
 		switch {
-		case hasFailed && strings.HasSuffix(p.Says, ": "+failure+"."):
+		case p.About == "previous" && a.Cause != nil && a.Cause.Name == "failed" && strings.HasSuffix(n.Reason, a.Cause.Says): // it would repeat it
 			return true
 		case n.Alert == noLeader && p.About == "leader":
 			return len(p.Records) == 0 // it only says that nobody leads
