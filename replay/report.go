@@ -3,6 +3,7 @@ package replay
 import (
 	"slices"
 
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
@@ -405,7 +406,7 @@ func (t *Timeline) reportObservation(state *componentState, d *journal.Watch, re
 	case d.Cause != nil && result.Component != nil && result.Component.CauseRecord(d.Cause.Epoch) == t.entryTemplate.Sequence:
 		t.reportCause(result.Component, d.Cause)
 		return
-	case !d.Since.IsZero(): // the tracker has it
+	case watchkind.Of(d).IsPeriod(): // the tracker has it
 		return
 	case d.Gap:
 		t.emitEntry(kindObserverGap, Entry{Target: d.Target})

@@ -78,26 +78,33 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
-// applyObserverNote handles an observer's word on one component: that its leader
-// is not known (rule UnknownLeader), or that it has none (rule FirstLook).
-func (f *recordApplier) applyObserverNote(d *journal.Watch) *LateGap {
-	if f.isLapse(d) {
-		return f.applyLapse(d)
-	}
-	c := f.component
+// observedHandover returns the state for an observer's note. A component that it has found is the observer's.
+func (c *Component) observedHandover() *Handover {
 	h := c.mutableHandover()
 	h.FromObserver = h.FromObserver || c.Epoch == 0
-	since, open := minTime(d.Since.UTC(), f.view.time), c.OpenInterruption()
-	switch {
-	case d.Vacant != "" && (c.Term != nil || c.SupersededAfter(d.Since) != nil):
+	return h
+}
+
+// applyVacancy handles an observer's word that a component has no leader (rule FirstLook).
+func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
+	switch c, h := f.component, f.component.observedHandover(); {
+	case c.Term != nil || c.SupersededAfter(d.Since) != nil:
 		return f.applyLateGap(d)
 	case d.Vacant == journal.EndDeleted:
 		f.endElection()
-	case d.Vacant != "":
-		if h.Vacancy == nil {
-			f.reopen(c)
-			h.Vacancy, c.LeaderlessSince = &Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time}, since
-		}
+	case h.Vacancy == nil:
+		f.reopen(c)
+		h.Vacancy = &Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time}
+		c.LeaderlessSince = minTime(d.Since.UTC(), f.view.time)
+	}
+	return nil
+}
+
+// applyUnknownLeader handles an observer's word that the leader of a component is not known (rule UnknownLeader).
+func (f *recordApplier) applyUnknownLeader(d *journal.Watch) {
+	c, h := f.component, f.component.observedHandover()
+	since, open := minTime(d.Since.UTC(), f.view.time), c.OpenInterruption()
+	switch {
 	case d.Until.IsZero() && open == nil:
 		i := Interruption{Observer: d.Target, Since: since, Reason: d.Reason}
 		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
@@ -111,7 +118,6 @@ func (f *recordApplier) applyObserverNote(d *journal.Watch) *LateGap {
 	default: // the journal has all that happened meanwhile
 		h.Interruptions = h.Interruptions[:len(h.Interruptions)-1]
 	}
-	return nil
 }
 
 func (c *Component) hasObserverNotes() bool {

@@ -5,14 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
-
-// isLapse reports whether a note is journald's own word on the lease of a managed term.
-func (f *recordApplier) isLapse(d *journal.Watch) bool {
-	return f.group.has(feature.Accounts) && d.Vacant != "" && d.Sequence != 0 && f.role == journal.RoleProjector
-}
 
 // applyLapse ends the work of the term with the epoch d.Sequence at its last renewal (rule Lapse).
 // It returns a gap if a later stop was recorded before.

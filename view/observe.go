@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -28,18 +29,25 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 	if f.component != nil && f.group.has(feature.Causes) && d.Cause != nil && f.role == journal.RoleObserver {
 		f.applyCause(d.Cause)
 	}
-	if f.component != nil && f.group.has(feature.ObserverNotes) && !d.Since.IsZero() && (d.Reason != "" || d.Vacant != "") {
-		f.lateGap = f.applyObserverNote(d)
-		return f.appliedWithoutVersionBump()
-	}
-	if !d.Since.IsZero() && f.group.has(feature.ObservedElections) {
-		f.applyObserverInterruption(d)
-		return f.appliedWithoutVersionBump()
-	}
-	if d.Gap {
+	switch kind := f.kindUnderItsRules(d); {
+	case kind == watchkind.Content:
+		return f.observeContent(d)
+	case kind == watchkind.Gap:
 		f.observeGap(d)
-		return f.appliedWithoutVersionBump()
+	case kind == watchkind.Interruption, f.component == nil:
+		f.applyObserverInterruption(d)
+	case kind == watchkind.UnknownLeader:
+		f.applyUnknownLeader(d)
+	case kind == watchkind.Lapse && f.role == journal.RoleProjector: // only journald knows the leases
+		f.lateGap = f.applyLapse(d)
+	default:
+		f.lateGap = f.applyVacancy(d)
 	}
+	return f.appliedWithoutVersionBump()
+}
+
+// observeContent handles what a lock or a target shows.
+func (f *recordApplier) observeContent(d *journal.Watch) judgement {
 	if f.isLockObservation(d) {
 		return f.observeLock(d)
 	}

@@ -3,6 +3,8 @@ package view
 import (
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -52,4 +54,18 @@ func (g *Group) assumeSilence(c *Component) {
 // isOldWithHeadline compares an alert from the rules that gave it no subject.
 func (a *Alert) isOldWithHeadline(headline string) bool {
 	return a.Subject == "" && strings.HasPrefix(a.Reason, headline)
+}
+
+// kindUnderItsRules returns the meaning of a watch record, without the fields that its rules did not know.
+func (f *recordApplier) kindUnderItsRules(d *journal.Watch) watchkind.Kind {
+	switch kind := watchkind.Of(d); {
+	case !f.group.has(feature.ObservedElections):
+		return watchkind.Of(&journal.Watch{Gap: d.Gap})
+	case kind.IsOfComponent() && !f.group.has(feature.ObserverNotes):
+		return watchkind.Interruption
+	case kind == watchkind.Lapse && !f.group.has(feature.Accounts):
+		return watchkind.Vacancy
+	default:
+		return kind
+	}
 }

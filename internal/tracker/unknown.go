@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -23,7 +24,7 @@ type Unknown struct {
 // Interruption returns the record's data if it begins or ends an interruption of a whole group, or else nil.
 func (s *Step) Interruption() *journal.Watch {
 	d, ok := s.Record.Event.Data.(*journal.Watch)
-	if !ok || s.Verdict != view.Applied || d.Since.IsZero() || d.Reason != "" || d.Vacant != "" {
+	if !ok || s.Verdict != view.Applied || watchkind.Of(d) != watchkind.Interruption {
 		return nil
 	}
 	return d

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -124,7 +125,7 @@ func observation(d *journal.Watch, holder string) string {
 		return holder + " was affected by " + d.Cause.Incident
 	case d.Cause != nil:
 		return holder + " had stopped because " + d.Cause.Reason
-	case d.Vacant != "" && !d.Since.IsZero():
+	case watchkind.Of(d).IsVacancy():
 		return "nobody led from " + Time(d.Since)
 	case !d.Until.IsZero():
 		return d.Target + " is observed again"

@@ -3,6 +3,7 @@ package incident
 import (
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -23,9 +24,8 @@ import (
 func (t *translator) translateObservation(i int, d *journal.Watch) (consumed int) {
 	r := &t.records[i]
 	state := t.targetStates[d.Target]
-	isInterruption := !d.Since.IsZero()
 	isObservedLock := state == nil && r.Event.Source == journal.RoleObserver.Source(d.Target)
-	if isInterruption || isObservedLock {
+	if watchkind.Of(d).IsPeriod() || isObservedLock {
 		t.addObserverEvent(r, d)
 		return 0
 	}
