@@ -50,38 +50,6 @@ func (e Ending) WithLapse(v *view.Vacancy) Ending {
 	return e
 }
 
-// evidence is what tells of the end of a term. Any part may be missing.
-type evidence struct {
-	yield            words.Ending
-	stop, end, cause journal.Data
-	lapse            *view.Vacancy
-
-	hasStopped, hasEnded bool // also if the record is not at hand
-	isIdle               bool // a managed term without a confirmation
-	isSucceededByHolder  bool
-}
-
-func (v *evidence) ending() Ending {
-	e := Ending{Ending: v.yield, IsOver: v.hasStopped || v.hasEnded, HasNotWorked: v.isIdle}
-	e.IsReleased = v.hasStopped
-	e.Add(v.stop)
-	e.Add(v.end)
-	e.Add(v.cause)
-	switch d := journal.RevokeOf(v.end); {
-	case d != nil: // the first release of journald did not record the last renewal
-		e.IsBounded = d.Lease != nil
-		e.IsUnmeasured = d.End == journal.EndUnmeasured || (d.Reason == words.Expired && d.Decision != nil && d.Lease == nil)
-	case v.hasEnded:
-		e.Reason, e.IsUnmeasured = words.Superseded, !e.IsReleased && !v.isSucceededByHolder
-	case v.hasStopped:
-		e.Reason = words.Released
-	}
-	if v.lapse != nil {
-		e = e.WithLapse(v.lapse)
-	}
-	return e
-}
-
 // YieldCause returns why the holder of a term was told to step down, see [words.Ending].
 func YieldCause(t *view.Term) string {
 	switch y := t.Yield; {
@@ -112,8 +80,10 @@ func lateTermOf(s *view.LateSession) Term {
 	} else if s.Ended != 0 {
 		end = &journal.Revoke{Reason: s.Reason}
 	}
-	t := termOf(&s.Session)
-	t.IsLate, t.EndedBy, t.Ending = true, cmp.Or(s.Ended, s.Epoch), (&evidence{end: end, hasEnded: true}).ending()
+	o := Outline{Session: s.Session}
+	o.Ended = cmp.Or(s.Ended, s.Epoch)
+	t := termOf(&o.Session)
+	t.IsLate, t.Ending = true, o.ending(end, func(uint64) journal.Data { return nil })
 	if s.Confirmed != 0 {
 		t.ConfirmedAt = t.Since
 	}

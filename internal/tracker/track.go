@@ -72,7 +72,7 @@ type Track struct {
 type openTerm struct {
 	*view.Term               // the view changes it in place, and leaves it alone after its end
 	grantStated, confirmedAt int64
-	stopBy                   uint64
+	stopBy, causeBy          uint64
 	stop, cause              journal.Data
 	isStopUnmeasured         bool
 }
@@ -164,36 +164,48 @@ func (t *Track) updateTerm(s *Step, c *view.Component, change *Change) {
 }
 
 // OpenTerm returns the open term of a component, which must have one.
-func (t *Track) OpenTerm(g *view.Group, c *view.Component) Term { return t.term(g, c, evidence{}) }
-
-func (t *Track) term(g *view.Group, c *view.Component, v evidence) Term {
-	o := &t.open
-	v.stop, v.cause, v.hasStopped = o.stop, o.cause, o.stopBy != 0
-	v.isIdle = g.Policy.Election == policy.Managed && !o.Confirmed
-	if o.Yield != nil {
-		v.yield = words.Ending{Yield: YieldCause(o.Term), YieldReason: o.Yield.Reason}
-	}
-	if o.HasLapsed() {
-		v.lapse = g.EndNote(c, o.Epoch).Lapse
-	}
-	term := Term{
-		Epoch: o.Epoch, Candidate: o.Candidate, Session: o.Session, Ending: v.ending(),
-		Since: o.Since, Until: o.StoppedAt(), ConfirmedAt: Time(o.confirmedAt), ConfirmedBy: o.ConfirmedBy,
-	}
-	term.Ending.IsUnmeasured = term.Ending.IsUnmeasured || o.isStopUnmeasured
-	return term
+func (t *Track) OpenTerm(g *view.Group, c *view.Component) Term {
+	return t.term(g, c, &journal.Record{})
 }
 
 func (t *Track) endedTerm(s *Step, c *view.Component) *Term {
 	if !feature.Accounts.In(s.Rules) && !t.open.Released {
 		t.open.stopBy, t.open.stop = 0, nil // these rules keep no leave, so a Reader would not find it
 	}
-	isSucceededByHolder := c.Term != nil && c.Term.Candidate == t.open.Candidate
-	term := t.term(s.Group, c, evidence{end: s.Record.Event.Data, hasEnded: true, isSucceededByHolder: isSucceededByHolder})
-	if term.EndedBy = s.Record.Sequence; term.Until.IsZero() {
-		term.Until = endByRecord(term.Since, s.Record)
+	return new(t.term(s.Group, c, s.Record))
+}
+
+// term returns the term that was open before the record end, which is empty if it still is.
+func (t *Track) term(g *view.Group, c *view.Component, end *journal.Record) Term {
+	open := &t.open
+	o := Outline{
+		Session: view.Session{ID: open.Session, Candidate: open.Candidate, Epoch: open.Epoch, Confirmed: open.ConfirmedBy, Ended: end.Sequence},
+		Note:    view.EndNote{Stop: open.stopBy}, CauseBy: open.causeBy,
+		period: view.Period{Since: open.Since, Until: open.StoppedAt()}, isIdle: g.Policy.Election == policy.Managed && !open.Confirmed,
 	}
-	return &term
+	if open.Yield != nil {
+		o.yield = words.Ending{Yield: YieldCause(open.Term), YieldReason: open.Yield.Reason}
+	}
+	if open.HasLapsed() {
+		o.Note.Lapse = g.EndNote(c, open.Epoch).Lapse
+	}
+	if c.Term != nil {
+		o.successor = c.Term.Candidate
+	}
+	term := o.term(end, open.data)
+	term.ConfirmedAt, term.Ending.IsUnmeasured = Time(open.confirmedAt), term.Ending.IsUnmeasured || open.isStopUnmeasured
+	return term
+}
+
+// data returns that of a record which was kept, or nil.
+func (o *openTerm) data(sequence uint64) journal.Data {
+	switch sequence {
+	case o.stopBy:
+		return o.stop
+	case o.causeBy:
+		return o.cause
+	}
+	return nil
 }
 
 // correct takes what the record has shown about the past.
@@ -213,7 +225,7 @@ func (t *Track) correct(s *Step, c *view.Component, change *Change) {
 	if d, ok := s.Record.Event.Data.(*journal.Watch); ok && d.Cause != nil && c.CauseRecord(d.Cause.Epoch) == s.Record.Sequence {
 		change.Corrections = append(change.Corrections, Correction{Epoch: d.Cause.Epoch, cause: d})
 		if c.Term != nil && c.Term.Epoch == d.Cause.Epoch {
-			t.open.cause = d
+			t.open.cause, t.open.causeBy = d, s.Record.Sequence
 		}
 	}
 }
@@ -248,7 +260,7 @@ func (t *Track) Prepend(older *Track) {
 	t.Periods, t.Unknown = append(older.Periods, t.Periods...), append(older.Unknown, t.Unknown...)
 
 	if o, was := &t.open, &older.open; o.Term != nil && was.Term != nil && o.Epoch == was.Epoch {
-		o.confirmedAt, o.cause = cmp.Or(o.confirmedAt, was.confirmedAt), cmp.Or(o.cause, was.cause)
+		o.confirmedAt, o.cause, o.causeBy = cmp.Or(o.confirmedAt, was.confirmedAt), cmp.Or(o.cause, was.cause), cmp.Or(o.causeBy, was.causeBy)
 		if o.stopBy == was.stopBy {
 			o.stop = was.stop
 		}
