@@ -63,3 +63,42 @@ func (p *Projector) outageStart(ctx context.Context) time.Time {
 	}
 	return p.lastActive
 }
+
+// shareProofs keeps the time until which all managed leaders are known to have run. The
+// active instance stores it periodically, and the others load it. Heartbeats are lost with
+// their servers, so nothing else dates the crash of a leader in journald's own downtime.
+func (p *Projector) shareProofs(ctx context.Context, logEnd uint64) {
+	if p.Wait(ctx, logEnd) != nil {
+		return
+	}
+	store, isLoaded, hasFailed := observer.NewRecorder(proofsPosition, nil, p.cfg.Positions), false, false
+	for wait := time.Duration(0); sleep.For(ctx, wait); wait = observer.SaveInterval {
+		p.mu.RLock()
+		oldest, hasHolders := p.core.oldestProof()
+		p.mu.RUnlock()
+		position := observer.Position{At: oldest}
+		var err error
+		switch {
+		case hasHolders && (!isLoaded || !p.Status().Active):
+			position, err = store.Position(ctx)
+			isLoaded = err == nil
+		case !oldest.IsZero():
+			err = store.SavePosition(ctx, position)
+		}
+		if err != nil && !hasFailed && ctx.Err() == nil {
+			p.cfg.Logger.Warn("failed to share the time of the last heartbeats", "error", err)
+		}
+		if hasFailed = err != nil; !hasFailed || !position.At.IsZero() {
+			p.postToLoop(ctx, func() { p.core.lapses.allProvenUntil = position.At })
+		}
+	}
+}
+
+// loadProofFor gives the core the stored time for stops that have arrived before shareProofs had loaded it.
+func (p *Projector) loadProofFor(ctx context.Context, stops []lateStop) {
+	saved, err := observer.NewRecorder(proofsPosition, nil, p.cfg.Positions).Position(ctx)
+	if err != nil {
+		p.cfg.Logger.Warn("failed to load the time of the last heartbeats", "error", err)
+	}
+	p.postToLoop(ctx, func() { p.core.queueLapseNotes(lapsesBefore(stops, saved.At)) })
+}

@@ -34,3 +34,16 @@ func (c *Core) clockSteppedBack(step *view.ClockStep) {
 		}
 	}
 }
+
+// clockReading is one moment by the log's clock and by this instance's own.
+type clockReading struct{ log, own time.Time }
+
+func (r clockReading) toLog(own time.Time) time.Time { return r.log.Add(own.Sub(r.own)) }
+
+// toOwn takes the log's clock to have run steadily since the reading.
+func (r clockReading) toOwn(log time.Time) time.Time {
+	if r.log.IsZero() {
+		return r.own
+	}
+	return r.own.Add(max(log.Sub(r.log), 0))
+}

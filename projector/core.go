@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/indexheap"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -45,6 +46,10 @@ type Options struct {
 	// Leaders enables the built-in key-value bucket, which shows every
 	// component. Writes to it have no records in the journal.
 	Leaders bool
+
+	// DatesLapses makes the core record the last heartbeat of a leader that has vanished (rule Lapse).
+	// The caller must then report each heartbeat when it arrives.
+	DatesLapses bool
 }
 
 // Object identifies an object in a backend. Only one write to it runs at a
@@ -125,9 +130,10 @@ type Core struct {
 	active           bool
 
 	leases *leaseTracker
+	lapses *lapseTracker
+	proven func(view.Holder) time.Time // nil unless it dates lapses
 
 	// A Projector sets these, see [view.Liveness].
-	proven     func(view.Holder) time.Time
 	postponed  func(time.Time) time.Time
 	resumedAt  time.Time
 	redirected bool
@@ -141,10 +147,11 @@ type Core struct {
 	isNewsFirst bool // Poll decides nothing yet, and examines the components in portions between its writes
 
 	// Batches of events that are not in the journal yet, or not applied.
-	nextID         uint64                  // last ID given to a batch or push
-	newBatches     []Batch                 // batches that the next Poll returns
-	pendingBatches map[uint64]pendingBatch // batches that are not applied yet, by ID
-	storedBatches  map[uint64]uint64       // IDs of stored batches, by their last sequence
+	nextID            uint64                  // last ID given to a batch or push
+	newBatches        []Batch                 // batches that the next Poll returns
+	pendingBatches    map[uint64]pendingBatch // batches that are not applied yet, by ID
+	storedBatches     map[uint64]uint64       // IDs of stored batches, by their last sequence
+	pendingLapseNotes int                     // the number of pending batches that have them
 
 	// pendingDecisions holds the groups with a decision that is on its way
 	// through the journal.
@@ -183,9 +190,10 @@ type Core struct {
 // pendingBatch identifies the group or writer that is waiting for a batch to be
 // applied.
 type pendingBatch struct {
-	group        string  // group, if the batch has a decision
-	groupVersion uint64  // version of the group when the decision was made
-	writer       *writer // writer, if the batch has push records
+	group         string  // group, if the batch has a decision
+	groupVersion  uint64  // version of the group when the decision was made
+	writer        *writer // writer, if the batch has push records
+	hasLapseNotes bool
 }
 
 // NewCore returns a core that starts with the given view. Until Lead is called,
@@ -196,6 +204,11 @@ func NewCore(opts Options) *Core {
 		c.view = view.New()
 	}
 	c.leases = newLeaseTracker(c.view)
+	origin := time.Unix(0, 0)
+	c.lapses = &lapseTracker{view: c.view, origin: origin, clock: clockReading{own: origin}, renewals: renewalLog{}}
+	if opts.DatesLapses {
+		c.proven = c.lapses.provenUntil
+	}
 	c.reset()
 	return c
 }
@@ -204,11 +217,13 @@ func NewCore(opts Options) *Core {
 // again, so a late answer can't be mistaken for a new one.
 func (c *Core) reset() {
 	c.leases.reset()
+	c.lapses.superseded = nil
 	*c = Core{
 		opts:                c.opts,
 		eventSource:         c.eventSource,
 		view:                c.view,
 		leases:              c.leases,
+		lapses:              c.lapses,
 		proven:              c.proven,
 		postponed:           c.postponed,
 		redirected:          c.redirected,
@@ -262,6 +277,22 @@ func (c *Core) Configure(s Settings) {
 // Apply applies the next record of the journal to the view, and schedules any
 // work that follows from it. Records must be applied in order.
 func (c *Core) Apply(r *journal.Record) view.Result {
+	return c.applyArrived(r, arrival{at: c.lapses.clock.toOwn(r.Time)})
+}
+
+func (c *Core) applyArrived(r *journal.Record, a arrival) view.Result {
+	superseded := c.openReportedTerm(r, a)
+	result := c.applyToView(r)
+	c.lapses.clock = clockReading{log: c.view.Time(), own: a.at}
+	if superseded != nil && result.Verdict == view.Applied {
+		c.lapses.awaitSilence(superseded)
+	}
+	c.noteLateStops(r, result, a)
+	c.lapses.renewals.recordApplied(r, result, a.at)
+	return result
+}
+
+func (c *Core) applyToView(r *journal.Record) view.Result {
 	result := c.view.Apply(r)
 	if step := result.ClockStep; step != nil && step.Undone == 0 {
 		c.clockSteppedBack(step)
@@ -448,7 +479,21 @@ func (c *Core) NeedsPoll() bool { return c.active && len(c.leases.leasesToCheck)
 // HeartbeatReceived passes a heartbeat to the core. The parameter at is the
 // time of its arrival, by this instance's own clock. The core ignores it if it
 // already has a newer revision of the key.
-func (c *Core) HeartbeatReceived(h Heartbeat, at time.Duration) { c.leases.heartbeatReceived(h, at) }
+func (c *Core) HeartbeatReceived(h Heartbeat, at time.Duration) {
+	received := c.lapses.origin.Add(at)
+	change := alive.Change{Key: alive.Key{Group: h.Group, Candidate: h.Candidate}, Received: received, Stored: received}
+	change.Incarnation, change.Revision, change.Replaces = h.Incarnation, h.Revision, h.Replaces
+	change.Lease, change.Until = policy.Duration(h.Lease), h.Until
+	c.heartbeatChanged(&change)
+}
+
+func (c *Core) heartbeatChanged(h *alive.Change) {
+	c.lapses.renewals.heartbeatReceived(h, c.view.Group(h.Group))
+	c.leases.heartbeatReceived(Heartbeat{
+		Group: h.Group, Candidate: h.Candidate, Incarnation: h.Incarnation,
+		Revision: h.Revision, Replaces: h.Replaces, Lease: time.Duration(h.Lease), Until: h.Until,
+	}, h.Received.Sub(c.lapses.origin))
+}
 
 // Expired tells the core the result of writing a tombstone for an [Expiry]. The
 // parameter written tells whether the key now has the tombstone; false means
@@ -466,6 +511,7 @@ const siftPortion = 10_000
 // instance's own clock. The latter may start at any value.
 func (c *Core) Poll(now time.Time, at time.Duration) Work {
 	var work Work
+	c.lapses.advance(now, at)
 	if !c.active {
 		return work
 	}
@@ -485,6 +531,9 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 		work.wakeAt(deadline)
 	}
 
+	if c.opts.DatesLapses {
+		c.recordLapses(&work)
+	}
 	c.stepWriters(now, &work)
 
 	work.Batches, c.newBatches = c.newBatches, nil
@@ -632,6 +681,9 @@ func (c *Core) batchApplied(id, sequence uint64) {
 		}
 	}
 
+	if b.hasLapseNotes {
+		c.pendingLapseNotes--
+	}
 	if b.writer != nil {
 		c.pushRecordsApplied(b.writer)
 	}

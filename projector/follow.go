@@ -67,8 +67,8 @@ func (p *Projector) followLog(ctx context.Context, records chan<- []journal.Reco
 
 // apply applies records to the core. After it has unlocked the view, it logs
 // their anomalies, and what their policies have removed.
-func (p *Projector) apply(acting context.Context, batch []journal.Record) {
-	for _, log := range p.applyAndNotify(acting, batch) {
+func (p *Projector) apply(batch []journal.Record) {
+	for _, log := range p.applyAndNotify(batch) {
 		log()
 	}
 }
@@ -76,7 +76,7 @@ func (p *Projector) apply(acting context.Context, batch []journal.Record) {
 // applyAndNotify applies a batch of records under p.mu and wakes the goroutines
 // that wait for a change. It returns the log calls to make once the lock is
 // released.
-func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Record) (logCalls []func()) {
+func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -91,21 +91,16 @@ func (p *Projector) applyAndNotify(acting context.Context, batch []journal.Recor
 		if isPolicy {
 			duties = p.duties(r.Event.Group)
 		}
-		superseded := p.openReportedTerm(r)
-		result := p.core.Apply(r)
-		if superseded != nil && result.Verdict == view.Applied {
-			p.spawn(func() { p.dateKill(acting, superseded) })
-		}
+		at := p.lastRecordReceivedAt
+		result := p.core.applyArrived(r, arrival{at: at, age: at.Sub(r.Time), isReplay: r.Sequence <= p.logEndAtStart})
 		if p.core.Active() {
 			messages := p.anomalies.messagesFor(r, result, p.lastRecordReceivedAt)
 			logCalls = append(logCalls, messages...)
 			logCalls = append(logCalls, p.warnOfEndedDuties(r, duties)...)
 		}
 		p.verdicts.add(r.Sequence, result)
-		p.noteLateStops(r, result)
-		p.renewals.recordApplied(r, result, p.lastRecordReceivedAt)
-		if d, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied {
-			p.forget(r, d)
+		if _, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied && r.Event.Component != "" && p.core.Active() {
+			p.queueDrop(r.Event.Group, r.Event.Component, r.Sequence)
 		}
 		if isPolicy {
 			p.targetsChanged = true

@@ -27,6 +27,7 @@ func (c *Core) forget(d *journal.Forget, result view.Result) {
 	for _, name := range d.Candidates {
 		key := candidateKey{g.Name, name}
 		delete(c.leases.heartbeats, key)
+		delete(c.lapses.renewals, alive.Key{Group: g.Name, Candidate: name})
 		for _, lease := range c.leases.leases[key] {
 			c.leases.checkSoon(lease)
 		}
@@ -48,16 +49,6 @@ func (p *Projector) forgetAfter(rules int) time.Duration {
 		return 0
 	}
 	return p.cfg.ForgetAfter()
-}
-
-// forget is like [Core.forget]. The caller must hold p.mu.
-func (p *Projector) forget(r *journal.Record, d *journal.Forget) {
-	for _, name := range d.Candidates {
-		delete(p.renewals, alive.Key{Group: r.Event.Group, Candidate: name})
-	}
-	if r.Event.Component != "" && p.core.Active() {
-		p.queueDrop(r.Event.Group, r.Event.Component, r.Sequence)
-	}
 }
 
 // isLeftover reports whether an observation is of an object that a forgotten component has left

@@ -98,18 +98,7 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 	}
 
 	for i := range u.changes {
-		c := &u.changes[i]
-		p.renewals.heartbeatReceived(c, p.core.View().Group(c.Group))
-		receivedAt := c.Received.Sub(p.startedAt) // by this instance's own clock
-		p.core.HeartbeatReceived(Heartbeat{
-			Group:       c.Group,
-			Candidate:   c.Candidate,
-			Incarnation: c.Incarnation,
-			Revision:    c.Revision,
-			Lease:       time.Duration(c.Lease),
-			Replaces:    c.Replaces,
-			Until:       c.Until,
-		}, receivedAt)
+		p.core.heartbeatChanged(&u.changes[i])
 	}
 	return u.watchStarted || p.core.NeedsPoll()
 }

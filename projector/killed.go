@@ -1,12 +1,11 @@
 package projector
 
 import (
-	"context"
+	"slices"
+	"sort"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/feature"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -20,53 +19,54 @@ type supersededTerm struct {
 	holder    view.Holder
 	component string
 	epoch     uint64
-	until     time.Time     // the next grant, by the log's clock
-	interval  time.Duration // between two heartbeats
+	until     time.Time // the next grant, by the log's clock
+	dueAt     time.Time // two heartbeats later, by this instance's clock
 }
 
-// openReportedTerm returns the term that a record would supersede, or nil. The caller must hold p.mu.
-func (p *Projector) openReportedTerm(r *journal.Record) *supersededTerm {
+// openReportedTerm returns the term that a record would supersede, or nil.
+func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 	d, isGrant := r.Event.Data.(*journal.Grant)
-	if !isGrant || p.cfg.Alive == nil || !p.core.Active() || !feature.Downtime.In(p.core.View().Rules()) {
+	if !isGrant || !c.opts.DatesLapses || !c.active || !feature.Downtime.In(c.view.Rules()) {
 		return nil
 	}
-	g := p.core.View().Group(r.Event.Group)
-	if g == nil || g.Policy.Election == policy.Managed {
+	g, component := c.view.Group(r.Event.Group), c.view.Component(r.Event.Group, r.Event.Component)
+	if component == nil || g.Policy.Election == policy.Managed || component.FromObserver() || component.IsSilent() {
 		return nil
 	}
-	c := g.Components[r.Event.Component]
-	if c == nil || c.Term == nil || c.FromObserver() || c.IsSilent() ||
-		c.Term.Session == d.Session || c.Term.Incarnation == "" || !c.Term.StoppedAt().IsZero() {
+	t := component.Term
+	if t == nil || t.Session == d.Session || t.Incarnation == "" || !t.StoppedAt().IsZero() {
 		return nil
 	}
 	return &supersededTerm{
-		holder:    view.Holder{Group: g.Name, Candidate: c.Term.Candidate, Incarnation: c.Term.Incarnation},
-		component: c.Name, epoch: c.Term.Epoch, until: r.Time, interval: time.Duration(g.Policy.Lease.RenewEvery),
+		holder:    view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation},
+		component: component.Name, epoch: t.Epoch, until: r.Time, dueAt: a.at.Add(2 * time.Duration(g.Policy.Lease.RenewEvery)),
 	}
 }
 
-// dateKill records the gap before the next grant if the old holder stays silent. One that
+// awaitSilence keeps the terms in the order in which they are due.
+func (l *lapseTracker) awaitSilence(t *supersededTerm) {
+	i := sort.Search(len(l.superseded), func(i int) bool { return l.superseded[i].dueAt.After(t.dueAt) })
+	l.superseded = slices.Insert(l.superseded, i, *t)
+}
+
+// lapsesOfKilled returns a note for each superseded holder that has stayed silent. One that
 // runs may only have been overtaken, or have waited for journald.
-func (p *Projector) dateKill(ctx context.Context, t *supersededTerm) {
-	if !sleep.For(ctx, 2*t.interval) {
-		return
-	}
-	var gap *journal.Watch
-	p.Read(func(v *view.View) {
-		proof := p.renewals[alive.Key{Group: t.holder.Group, Candidate: t.holder.Candidate}].proofOf(t.holder.Incarnation)
-		if proof.until.IsZero() || !p.byLogClock(proof.heardAt).Before(t.until) {
-			return
+func (l *lapseTracker) lapsesOfKilled(work *Work) (notes []lapseNote) {
+	for ; len(l.superseded) > 0 && l.isDue(l.superseded[0].dueAt, work); l.superseded = l.superseded[1:] {
+		t := &l.superseded[0]
+		proof := l.proofOf(t.holder)
+		if proof.until.IsZero() || !l.clock.toLog(proof.heardAt).Before(t.until) {
+			continue
 		}
-		c, since := v.Component(t.holder.Group, t.component), p.byLogClock(proof.until).UTC()
+		c, since := l.view.Component(t.holder.Group, t.component), l.clock.toLog(proof.until).UTC()
 		if c == nil || (c.Handover != nil && c.Handover.ObservedLock != nil) {
-			return // an observer knows the end better
+			continue // an observer knows the end better
 		}
 		if s := c.SupersededAfter(since); s != nil && s.Epoch == t.epoch {
 			// A holder that is only cut off from journald may have worked until the next grant.
-			gap = &journal.Watch{Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed}
+			gap := &journal.Watch{Since: since, Until: s.Period().Until, Vacant: journal.EndLapsed}
+			notes = append(notes, lapseNote{t.holder.Group, t.component, gap})
 		}
-	})
-	if gap != nil {
-		p.appendBatch(ctx, Batch{Events: []journal.Event{p.lapseEvent(t.holder.Group, t.component, gap)}})
 	}
+	return notes
 }

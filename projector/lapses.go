@@ -2,24 +2,26 @@ package projector
 
 import (
 	"cmp"
-	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/google/uuid"
-
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/feature"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
-// Heartbeats are not in the journal, and only a failover's revoke states the last one. This file records
-// it where no such revoke comes, so that no term outlasts its lease in any answer (rule Lapse).
+// Heartbeats are not in the journal, and only a failover's revoke states the last one. The core records
+// it where no such revoke comes, so that no term outlasts its lease in any answer (rule Lapse):
+//
+//	the lease has ended, and nobody can take over     lapsesWithoutFailover
+//	the holder reports its stop after its lease       lapsesBefore
+//	a leader of an external election was killed       lapsesOfKilled, in killed.go
+//
+// The date is always the last heartbeat that proves the holder to have run, see proofs.go.
 
 const (
 	lapseInterval = 500 * time.Millisecond
@@ -27,6 +29,30 @@ const (
 	// youngTerm is the age up to which a term's start may stand in for a renewal that was never saved.
 	youngTerm = 10 * time.Minute
 )
+
+// lapseTracker has what a core needs to date lapses. A standby keeps it too.
+type lapseTracker struct {
+	view   *view.View
+	origin time.Time    // the start of this instance's own clock
+	clock  clockReading // at the last record or Poll
+
+	renewals       renewalLog
+	allProvenUntil time.Time // all holders ran until then, see shareProofs
+	lateStops      []lateStop
+	superseded     []supersededTerm
+	nextSearch     time.Time // for leases that have ended
+
+	// If a Projector stores proofs, it takes the stops that lack one, see loadProofFor.
+	hasStoredProofs bool
+	unprovenStops   []lateStop
+}
+
+// arrival tells when a record has reached this instance.
+type arrival struct {
+	at       time.Time     // by its own clock
+	age      time.Duration // of the record by then
+	isReplay bool          // the record was stored before the instance started
+}
 
 // lateStop is a reported stop that may have come after the end of the lease.
 type lateStop struct {
@@ -38,114 +64,145 @@ type lateStop struct {
 	notedAt          time.Time
 }
 
-// noteLateStops looks at the terms that a record has released. The caller must hold p.mu.
-func (p *Projector) noteLateStops(r *journal.Record, result view.Result) {
-	g := result.Group
-	if p.cfg.Alive == nil || g == nil || g.Policy.Election != policy.Managed || r.Sequence <= p.logEndAtStart {
+type lapseNote struct {
+	group, component string
+	data             *journal.Watch
+}
+
+// noteLateStops looks at the terms that a record has released.
+func (c *Core) noteLateStops(r *journal.Record, result view.Result, a arrival) {
+	g, l := result.Group, c.lapses
+	if !c.opts.DatesLapses || g == nil || g.Policy.Election != policy.Managed || !feature.Accounts.In(c.view.Rules()) {
 		return
 	}
-	for _, c := range result.Concerned {
-		t := c.Term
-		if t == nil || t.ReleasedBy != r.Sequence || t.Began == 0 || t.HasLapsed() || !p.mayHaveLapsed(r, g, t) {
+	lease := g.Policy.Lease
+	if isCatchingUp := a.isReplay || a.age > time.Duration(lease.Duration)/2; isCatchingUp {
+		return
+	}
+	for _, component := range result.Concerned {
+		t := component.Term
+		if t == nil || t.ReleasedBy != r.Sequence || t.Began == 0 || t.HasLapsed() || !c.mayHaveLapsed(r, g, t) {
 			continue
 		}
-		live, lease := p.core.Liveness(), g.Policy.Lease
+		live := c.Liveness()
 		stop := lateStop{
-			group: g.Name, component: c.Name, epoch: t.Epoch, began: t.Since, stopped: t.StoppedAt(), notedAt: time.Now(),
+			group: g.Name, component: component.Name, epoch: t.Epoch, began: t.Since, stopped: t.StoppedAt(), notedAt: a.at,
 			proven: live.ProvenUntil(g, t), lasts: time.Duration(max(lease.Duration, g.LongestLease) + lease.RenewEvery),
 		}
 		if !live.HasLapsed(g, t) {
 			stop.lasts += observer.SaveInterval // the renewal may be known from another instance
 		}
-		if !slices.ContainsFunc(p.lateStops[max(len(p.lateStops)-1, 0):], func(s lateStop) bool { return s.epoch == t.Epoch }) {
-			p.lateStops = append(p.lateStops, stop)
+		if n := len(l.lateStops); n == 0 || l.lateStops[n-1].epoch != t.Epoch {
+			l.lateStops = append(l.lateStops, stop)
 		}
 	}
 }
 
 // mayHaveLapsed tells a holder without a lease from one whose renewals this instance has only missed.
-func (p *Projector) mayHaveLapsed(stop *journal.Record, g *view.Group, t *view.Term) bool {
-	lease := time.Duration(g.Policy.Lease.Duration)
+func (c *Core) mayHaveLapsed(stop *journal.Record, g *view.Group, t *view.Term) bool {
 	switch d, isRelease := stop.Event.Data.(*journal.Release); {
-	case !feature.Accounts.In(p.core.View().Rules()), time.Since(stop.Time) > lease/2: // this instance is catching up
-		return false
-	case p.core.Liveness().HasLapsed(g, t):
+	case c.Liveness().HasLapsed(g, t):
 		return true
 	case t.StoppedAt().Before(stop.Time): // the holder has dated its stop itself
 		return false
 	case isRelease && strings.HasPrefix(d.Reason, "lost"):
 		return true
 	}
-	return time.Since(p.renewals[alive.Key{Group: g.Name, Candidate: t.Candidate}].proofOf(t.Incarnation).heardAt) > lease
+	heardAt := c.lapses.proofOf(view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}).heardAt
+	return c.lapses.clock.own.Sub(heardAt) > time.Duration(g.Policy.Lease.Duration)
 }
 
-// recordLapses appends the notes of rule Lapse while this instance is active.
-func (p *Projector) recordLapses(ctx context.Context) {
-	for sleep.For(ctx, lapseInterval) {
-		var events []journal.Event
-		var stops []lateStop
-		p.withLock(func() {
-			p.lateStops = slices.DeleteFunc(p.lateStops, p.isSettled)
-			if p.core.Active() && feature.Accounts.In(p.core.View().Rules()) {
-				events, stops, p.lateStops = p.lapsesWithoutFailover(), p.lateStops, nil
-			}
-		})
-		for some := range slices.Chunk(append(events, p.lapsesBefore(ctx, stops)...), lapsesAtOnce) {
-			p.appendBatch(ctx, Batch{Events: some})
-		}
+// advance sets the clock, and drops the stops that were for another instance to judge.
+func (l *lapseTracker) advance(now time.Time, at time.Duration) {
+	l.clock = clockReading{log: now, own: l.origin.Add(at)}
+	for len(l.lateStops) > 0 && l.isSettled(l.lateStops[0]) {
+		l.lateStops = l.lateStops[1:]
 	}
 }
 
-// isSettled reports whether a stop was for another instance to judge. The caller must hold p.mu.
-func (p *Projector) isSettled(s lateStop) bool {
-	c := p.core.View().Component(s.group, s.component)
-	takeover, _ := p.core.View().Projector()
-	return c == nil || time.Since(s.notedAt) > time.Minute ||
+func (l *lapseTracker) isSettled(s lateStop) bool {
+	c := l.view.Component(s.group, s.component)
+	takeover, _ := l.view.Projector()
+	return c == nil || l.clock.own.Sub(s.notedAt) > time.Minute ||
 		slices.ContainsFunc(c.Sessions, func(t view.Session) bool { return t.Epoch == s.epoch && t.Ended < takeover })
 }
 
-// lapsesWithoutFailover returns a note for each term whose lease has ended while nobody can
-// take over. The caller must hold p.mu.
-func (p *Projector) lapsesWithoutFailover() (events []journal.Event) {
-	live, now := p.core.Liveness(), p.now()
+// isDue reports whether a time of this instance has come, and otherwise asks for a Poll then.
+func (l *lapseTracker) isDue(at time.Time, work *Work) bool {
+	if at.After(l.clock.own) {
+		work.wakeAt(l.clock.toLog(at))
+		return false
+	}
+	return true
+}
+
+// recordLapses makes Poll return the notes that are due.
+func (c *Core) recordLapses(work *Work) {
+	l := c.lapses
+	c.queueLapseNotes(l.lapsesOfKilled(work))
+	if !feature.Accounts.In(c.view.Rules()) {
+		return
+	}
+	if len(c.leases.liveness.Ended) > 0 && c.pendingLapseNotes == 0 && !l.nextSearch.After(l.clock.own) {
+		l.nextSearch = l.clock.own.Add(lapseInterval)
+		c.queueLapseNotes(c.lapsesWithoutFailover())
+	}
+
+	// A stop waits a little, so that the failover goes first.
+	if len(l.lateStops) == 0 || !l.isDue(l.lateStops[0].notedAt.Add(lapseInterval/2), work) {
+		return
+	}
+	stops := slices.DeleteFunc(l.lateStops, l.isSettled)
+	l.lateStops = nil
+	if l.hasStoredProofs && slices.ContainsFunc(stops, func(s lateStop) bool { return s.proven.IsZero() }) {
+		l.unprovenStops = stops
+	} else {
+		c.queueLapseNotes(lapsesBefore(stops, time.Time{}))
+	}
+}
+
+// lapsesWithoutFailover returns a note for each term whose lease has ended while nobody can take over.
+func (c *Core) lapsesWithoutFailover() (notes []lapseNote) {
+	live := c.Liveness()
 	for holder, end := range live.Ended {
-		g := p.core.View().Group(holder.Group)
+		g := c.view.Group(holder.Group)
 		if g == nil || g.Policy.Election != policy.Managed || end.Renewed.IsZero() {
 			continue
 		}
-		for _, c := range g.LedBy(holder.Candidate) {
-			if note := g.LapseWithoutFailover(c, now, live); note != nil && c.Term.Incarnation == holder.Incarnation {
-				events = append(events, p.lapseEvent(g.Name, c.Name, note))
+		for _, led := range g.LedBy(holder.Candidate) {
+			if note := g.LapseWithoutFailover(led, c.lapses.clock.log, live); note != nil && led.Term.Incarnation == holder.Incarnation {
+				notes = append(notes, lapseNote{g.Name, led.Name, note})
 			}
 		}
 	}
-	return events
+	slices.SortFunc(notes, func(a, b lapseNote) int { return cmp.Compare(a.data.Sequence, b.data.Sequence) })
+	return notes
 }
 
-// lapsesBefore returns a note for each stop that was reported after the end of its lease.
-func (p *Projector) lapsesBefore(ctx context.Context, stops []lateStop) (events []journal.Event) {
-	var saved observer.Position
-	if p.cfg.Positions != nil && slices.ContainsFunc(stops, func(s lateStop) bool { return s.proven.IsZero() }) {
-		var err error // the stop has arrived before shareProofs had loaded this
-		if saved, err = observer.NewRecorder(proofsPosition, nil, p.cfg.Positions).Position(ctx); err != nil {
-			p.cfg.Logger.Warn("failed to load the time of the last heartbeats", "error", err)
-		}
-	}
+// lapsesBefore returns a note for each stop that was reported after the end of its lease. saved is the stored proof, or zero.
+func lapsesBefore(stops []lateStop, saved time.Time) (notes []lapseNote) {
 	for _, s := range stops {
-		proven := cmp.Or(s.proven, saved.At)
-		until := slices.MaxFunc([]time.Time{proven, s.began}, time.Time.Compare).Add(s.lasts).UTC()
-		if s.stopped.After(until) && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
-			note := &journal.Watch{Sequence: s.epoch, Since: until.Add(-s.lasts), Until: until, Vacant: journal.EndLapsed}
-			events = append(events, p.lapseEvent(s.group, s.component, note))
+		proven := cmp.Or(s.proven, saved)
+		since := laterTime(proven, s.began).UTC()
+		if until := since.Add(s.lasts); s.stopped.After(until) && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
+			note := &journal.Watch{Sequence: s.epoch, Since: since, Until: until, Vacant: journal.EndLapsed}
+			notes = append(notes, lapseNote{s.group, s.component, note})
 		}
 	}
-	return events
+	return notes
 }
 
-func (p *Projector) lapseEvent(group, component string, note *journal.Watch) journal.Event {
-	note.Target, note.Gap = proofsPosition, true
-	return journal.Event{
-		ID: uuid.NewString(), Source: journal.RoleProjector.Source(p.cfg.Instance), Time: time.Now().UTC(),
-		Group: group, Component: component, Data: note,
+func (c *Core) queueLapseNotes(notes []lapseNote) {
+	for some := range slices.Chunk(notes, lapsesAtOnce) {
+		events := make([]journal.Event, len(some))
+		for i, n := range some {
+			n.data.Target, n.data.Gap = proofsPosition, true
+			events[i] = journal.Event{
+				ID: fmt.Sprintf("lapse-%d-%d-%d", c.takeoverSequence, c.nextID, i), Source: c.eventSource, Time: c.lapses.clock.log,
+				Group: n.group, Component: n.component, Data: n.data,
+			}
+		}
+		c.pendingLapseNotes++
+		c.queueBatch(pendingBatch{hasLapseNotes: true}, events)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -50,11 +49,8 @@ type Projector struct {
 	verdicts           verdictLog
 	recordListeners    []func(*journal.Record, view.Result)
 	viewChanged        chan struct{} // closed and replaced after each batch of records
-	renewals           renewalLog
-	allProvenUntil     time.Time // all holders ran until then, see shareProofs
-	lateStops          []lateStop
-	lastActive         time.Time // see shareActivity
-	logEndAtStart      uint64    // newest sequence in the log when Run began
+	lastActive         time.Time     // see shareActivity
+	logEndAtStart      uint64        // newest sequence in the log when Run began
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
@@ -78,11 +74,12 @@ func New(cfg Config) (*Projector, error) {
 	cfg.CompareEvery = cmp.Or(cfg.CompareEvery, defaultCompareEvery)
 	targets := newTargetCache(cfg.Connect)
 	core := NewCore(Options{
-		Instance: cfg.Instance,
-		Settings: cfg.Settings,
-		View:     cfg.View,
-		Leaders:  cfg.Leaders != nil,
-		Random:   rand.New(rand.NewPCG(cfg.Seed, 0)),
+		Instance:    cfg.Instance,
+		Settings:    cfg.Settings,
+		View:        cfg.View,
+		Leaders:     cfg.Leaders != nil,
+		DatesLapses: cfg.Alive != nil,
+		Random:      rand.New(rand.NewPCG(cfg.Seed, 0)),
 	})
 	core.withoutFile = cfg.WithoutFile
 	core.opts.PerComponent = func(group string, spec journal.Target) bool {
@@ -97,7 +94,6 @@ func New(cfg Config) (*Projector, error) {
 		drops:         keyDrops{added: make(chan struct{}, 1)},
 		core:          core,
 		status:        Status{Instance: cfg.Instance},
-		renewals:      renewalLog{},
 		viewChanged:   make(chan struct{}),
 		firstSequence: core.View().Sequence() + 1,
 		startedAt:     time.Now(),
@@ -106,7 +102,8 @@ func New(cfg Config) (*Projector, error) {
 		heartbeats:    make(chan heartbeatUpdate),
 	}
 	core.discovers, core.postponed = cfg.Discover != nil, core.View().Postponed
-	core.proven, core.scansBucket = p.provenUntil, cfg.ScanLeaders != nil
+	core.scansBucket = cfg.ScanLeaders != nil
+	core.lapses.origin, core.lapses.hasStoredProofs = p.startedAt, cfg.Positions != nil
 	return p, nil
 }
 
@@ -150,7 +147,6 @@ func (p *Projector) Run(ctx context.Context) error {
 	}
 	if p.cfg.Alive != nil {
 		p.spawn(func() { p.followHeartbeats(ctx) })
-		p.spawn(func() { p.recordLapses(ctx) })
 	}
 	if p.cfg.Alive != nil && p.cfg.Positions != nil {
 		p.spawn(func() { p.shareProofs(ctx, logEnd) })
@@ -186,7 +182,7 @@ func (p *Projector) loop(ctx context.Context, records <-chan []journal.Record) {
 	for {
 		select {
 		case batch := <-records:
-			p.apply(scope.ctx, batch)
+			p.apply(batch)
 		case callback := <-p.loopCallbacks:
 			p.withLock(callback)
 			p.drainCallbacks()
@@ -227,13 +223,6 @@ func (p *Projector) drainCallbacks() {
 	}
 }
 
-// isManaged reports whether journald elects in a group. The caller must hold
-// p.mu.
-func (p *Projector) isManaged(group string) bool {
-	g := p.core.View().Group(group)
-	return g != nil && g.Policy.Election == policy.Managed
-}
-
 // Limits for the time between two calls of Poll. There is a deadline for each
 // candidate. All deadlines within minPollInterval are handled by one call. Each
 // call updates [Status.Ticked], and journald's own health check expects this
@@ -255,6 +244,8 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	work := p.core.Poll(now, time.Since(p.startedAt))
 	active := p.core.Active()
 	needsRedirect := active && !p.core.redirected && p.core.View().NeedsRedirect()
+	unproven := p.core.lapses.unprovenStops
+	p.core.lapses.unprovenStops = nil
 	p.status.Ticked = time.Now()
 	p.mu.Unlock()
 
@@ -272,6 +263,9 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 		}
 	}
 	p.startWork(ctx, work)
+	if unproven != nil {
+		p.spawn(func() { p.loadProofFor(ctx, unproven) })
+	}
 	if needsRedirect && !scope.isRedirecting && p.cfg.Redirect != nil {
 		scope.isRedirecting = true
 		p.spawn(func() { p.redirect(ctx) })

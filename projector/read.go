@@ -3,9 +3,12 @@ package projector
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -121,4 +124,50 @@ func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Li
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	read(p.core.View(), p.now(), p.core.Liveness())
+}
+
+// LeaseUsed returns the part of its lease that has passed since this instance saw
+// the holder of a component renew it. It is 0 without a managed term.
+func (p *Projector) LeaseUsed(group, component string) float64 {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+
+	g := p.core.View().Group(group)
+	if p.cfg.Alive == nil || g == nil || g.Policy.Election != policy.Managed {
+		return 0
+	}
+	c := g.Components[component]
+	if c == nil || c.Term == nil {
+		return 0
+	}
+
+	last, ok := p.core.lapses.renewals[alive.Key{Group: group, Candidate: c.Term.Candidate}]
+	if !ok {
+		last.at = p.startedAt
+	}
+	used := time.Since(last.at)
+	if proven := p.core.Liveness().ProvenUntil(g, c.Term); last.revision == 0 && !proven.IsZero() {
+		// It has not been heard since the start. The journal's clock lags until the next record.
+		used = max(used, p.now().Sub(proven))
+	}
+	return float64(used) / float64(max(time.Duration(g.Policy.Lease.Duration), last.lease))
+}
+
+// AbsentOldClients returns the candidates, as group/name, that may fold their group themselves
+// as released clients over NATS do, and whose heartbeats have been missing for less than patience.
+func (p *Projector) AbsentOldClients(patience time.Duration) (names []string) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	for group, g := range p.core.View().Groups() {
+		for name, k := range g.Candidates {
+			heard := p.core.lapses.renewals[alive.Key{Group: group, Candidate: name}].proofOf(k.Incarnation)
+			_, isStale := p.core.leases.liveness.Stale[view.Holder{Group: group, Candidate: name, Incarnation: k.Incarnation}]
+			isAwaited := min(time.Since(heard.until), time.Since(p.startedAt)) < patience
+			if k.Joined != 0 && !k.KnowsBatches && (isStale || heard.until.IsZero()) && isAwaited {
+				names = append(names, group+"/"+name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
 }

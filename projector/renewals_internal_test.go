@@ -35,15 +35,15 @@ func TestRenewalsAfterABreakProveNoWork(t *testing.T) {
 		Group: "g", Data: &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}},
 	}})
 	v.Group("g").Policy.Election = policy.Managed
-	p := &Projector{core: NewCore(Options{View: v}), renewals: renewalLog{}, lastRecordReceivedAt: v.Time()}
+	l := &lapseTracker{view: v, renewals: renewalLog{}, clock: clockReading{log: v.Time(), own: v.Time()}}
 	start := time.Now().Add(-time.Hour)
 	renew := func(seconds ...int) time.Time {
 		for _, second := range seconds {
 			c := &alive.Change{Key: alive.Key{Group: "g", Candidate: "a"}, Received: start.Add(time.Duration(second) * time.Second)}
 			c.Incarnation, c.Revision = "1", uint64(second+1)
-			p.renewals.heartbeatReceived(c, v.Group("g"))
+			l.renewals.heartbeatReceived(c, v.Group("g"))
 		}
-		return p.provenUntil(view.Holder{Group: "g", Candidate: "a", Incarnation: "1"})
+		return l.provenUntil(view.Holder{Group: "g", Candidate: "a", Incarnation: "1"})
 	}
 	require.WithinDuration(t, start.Add(3*time.Second), renew(0, 3, 60, 63, 66), time.Second)
 	require.WithinDuration(t, start.Add(78*time.Second), renew(69, 72, 75, 78), time.Second)

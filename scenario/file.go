@@ -45,6 +45,7 @@ type Scenario struct {
 	Steps   []map[string]jsontext.Value `json:"steps"`
 
 	ForgetAfter policy.Duration `json:"forgetAfter"` // switches rule Forget on
+	Lapses      bool            `json:"lapses"`      // switches rule Lapse on
 
 	// Parse derives the remaining fields.
 	text   []byte        // the YAML source, for line numbers in errors

@@ -15,7 +15,7 @@ import "time"
 func (w *world) skipRenewals(end time.Time) bool {
 	// Stop just short of the deadline, which the caller handles as usual.
 	until := w.nextDeadline(end).Add(-time.Nanosecond)
-	if !w.hasSettled() || !until.After(w.now) {
+	if w.scenario.Lapses || !w.hasSettled() || !until.After(w.now) { // a lapse is dated by each renewal
 		return false
 	}
 

@@ -191,8 +191,9 @@ func (w *world) startInstance() error {
 	}
 
 	i.Instance = sim.NewInstance(&w.log, projector.Options{
-		Instance: instanceName,
-		Random:   rand.New(rand.NewPCG(1, uint64(w.started))),
+		Instance:    instanceName,
+		DatesLapses: w.scenario.Lapses,
+		Random:      rand.New(rand.NewPCG(1, uint64(w.started))),
 		Settings: projector.Settings{
 			Defaults: w.scenario.policy,
 			Groups: map[string]projector.Group{

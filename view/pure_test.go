@@ -24,7 +24,7 @@ func TestPureImports(t *testing.T) {
 		"github.com/go-json-experiment/json", "github.com/go-json-experiment/json/jsontext",
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",
 		"github.com/leadership-journal/journald/internal/lib/feature", "github.com/leadership-journal/journald/policy",
-		"github.com/leadership-journal/journald/internal/lib/podname",
+		"github.com/leadership-journal/journald/internal/lib/podname", "github.com/leadership-journal/journald/internal/lib/watchkind",
 	}
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {
