@@ -41,14 +41,17 @@ type decisionChecker struct {
 	// successor's grant. After the first, requiredNextDecision describes the
 	// second, which must be the very next record.
 	requiredNextDecision struct {
-		sequence  uint64
-		events    []journal.Event // the acceptable alternatives
-		violation Violation       // reported if the next record has none of them
+		sequence   uint64
+		events     []journal.Event // the acceptable alternatives
+		violation  Violation       // reported if the next record has none of them
+		isOptional bool
 	}
 
 	// possibleNextDecisions are the decisions that the rules make after the
 	// decision that is being checked, in the same batch.
 	possibleNextDecisions []journal.Event
+	// mayStandAlone is set if they also make it without one.
+	mayStandAlone bool
 }
 
 // groupVersion is the current version of a group, and the time at which it
@@ -78,7 +81,7 @@ func decisionOf(data journal.Data) *journal.Decision {
 // the record is a decision that can take effect and, if the rules don't allow
 // that decision, describes the violation.
 func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, isEffective bool) {
-	dc.possibleNextDecisions = nil
+	dc.possibleNextDecisions, dc.mayStandAlone = nil, false
 	if r.Err != nil {
 		return "", false
 	}
@@ -199,12 +202,14 @@ func (dc *decisionChecker) isAllowed(
 				continue
 			}
 			found = true
-			if len(events) == 1 {
-				// The decision is valid by itself, so nothing has to follow it.
-				dc.possibleNextDecisions = nil
+			if len(events) > 1 {
+				dc.possibleNextDecisions = append(dc.possibleNextDecisions, events[1])
+				continue
+			}
+			// Nothing has to follow. But a job's term is revoked with or without a successor.
+			if dc.mayStandAlone = true; c == nil || !c.IsJob() {
 				return true
 			}
-			dc.possibleNextDecisions = append(dc.possibleNextDecisions, events[1])
 		}
 	}
 	return found
@@ -316,6 +321,7 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 	if len(dc.possibleNextDecisions) > 0 && result.Verdict == view.Applied {
 		dc.requiredNextDecision.sequence = r.Sequence + 1
 		dc.requiredNextDecision.events = dc.possibleNextDecisions
+		dc.requiredNextDecision.isOptional = dc.mayStandAlone
 		dc.requiredNextDecision.violation = newViolation(r, Batch,
 			"the "+dc.possibleNextDecisions[0].Data.Kind()+" that was decided with it does not follow")
 	}
@@ -343,7 +349,7 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 // required another one in this record, and the record has none.
 func (dc *decisionChecker) checkRequiredNextDecision(r *journal.Record) []Violation {
 	wasRequired := dc.requiredNextDecision.events != nil && r.Sequence == dc.requiredNextDecision.sequence
-	isMissing := wasRequired && (r.Err != nil || !dc.isRequiredNextDecision(&r.Event))
+	isMissing := wasRequired && !dc.requiredNextDecision.isOptional && (r.Err != nil || !dc.isRequiredNextDecision(&r.Event))
 	if r.Sequence > dc.requiredNextDecision.sequence {
 		dc.requiredNextDecision.events = nil
 	}
