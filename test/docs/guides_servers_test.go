@@ -104,7 +104,7 @@ func TestBackup(t *testing.T) {
 	s.Await(`curl -fsS "$JOURNALD_SERVER/v1/groups/shop"`, `…"election":"managed"…`)
 }
 
-// One example hands over to the other in a drain, and both resign when they are stopped.
+// Each example hands over to the next in a drain, and all resign when they are stopped.
 func TestAnyLanguage(t *testing.T) {
 	s := newShell(t)
 	serve(s)
@@ -119,8 +119,13 @@ func TestAnyLanguage(t *testing.T) {
 	require.Contains(t, s.Run("journald drain py --reason update"), "js")
 	s.Await("grep -om1 works js.log", "works")
 	s.Await("grep -o update py.err | head -1", "update")
-	follow(s, "kill %3", "kill %2")
-	require.Equal(t, 2, strings.Count(s.Run("journald get events shop"), " leave "))
+	s.Run("javac --release 11 -Xlint:all -Werror -d classes examples/java/Candidate.java")
+	s.Start("java -cp classes Candidate shop beat jvm >jvm.log 2>jvm.err")
+	s.Await("grep -om1 'js leads' jvm.err", "js leads")
+	require.Contains(t, s.Run("journald drain js --reason update"), "jvm")
+	s.Await("grep -om1 works jvm.log", "works")
+	follow(s, "kill %4", "kill %3", "kill %2")
+	require.Equal(t, 3, strings.Count(s.Run("journald get events shop"), " leave "))
 }
 
 func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster")) }
