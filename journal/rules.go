@@ -91,6 +91,7 @@ func (d *Join) validate(c *checker) {
 	c.properties("labels", d.Labels)
 	c.notNegative("stopWithin", d.StopWithin)
 	c.notNegative("oncePer", d.OncePer)
+	c.notNegative("waited", d.Waited)
 	c.safeInteger("lapsed", d.Lapsed)
 	if d.OncePer != 0 && !d.Job {
 		c.fail("oncePer", "needs job: true")

@@ -30,8 +30,10 @@ type Join struct {
 	StopWithin policy.Duration `json:"stopWithin,omitzero"`
 	// Job is set if its work ends by itself, so that its components need no leader between two runs.
 	Job bool `json:"job,omitzero"`
-	// OncePer keeps a job from being elected if a run has begun in the present period of this length.
+	// OncePer keeps a job from being elected if the period of this length in which it was started has had its run.
 	OncePer policy.Duration `json:"oncePer,omitzero"`
+	// Waited is the time from that start until this event was sent.
+	Waited policy.Duration `json:"waited,omitzero"`
 	// Defers has the join refused while another process of this name holds a managed term.
 	// Terms with an epoch up to Lapsed don't count, since the sender has seen their lease end.
 	Defers bool   `json:"defers,omitzero"`
@@ -104,6 +106,9 @@ const (
 // EndFailed is the end of a term whose holder has reported a failure. Only the view
 // has it, since a record states that in its reason. A successor is needed.
 const EndFailed = "failed"
+
+// NotStarted begins the reason of a job's release or leave if the process has done none of its work.
+const NotStarted = EndFailed + ": its command was not started"
 
 // IsFailure reports whether the reason of a release, revoke or leave states a failure.
 // Such a reason is "failed", or "failed: " and the details.

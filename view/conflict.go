@@ -46,7 +46,11 @@ func (f *recordApplier) endRefusedElections(k *Candidate) {
 		return
 	}
 	for _, name := range k.Components {
-		if c := f.group.Components[name]; c.Epoch == 0 && !c.HasCandidates() && c.observedLock() == nil && !c.hasObserverNotes() {
+		c := f.group.Components[name]
+		if c.IsJob() && c.job().Missed != nil {
+			continue // it has not waited for the policy
+		}
+		if c.Epoch == 0 && !c.HasCandidates() && c.observedLock() == nil && !c.hasObserverNotes() {
 			c.mutableHandover().EndedAt = cmp.Or(c.LeaderlessSince, f.view.time)
 		}
 	}

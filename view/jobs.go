@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -13,7 +14,7 @@ import (
 // A job is a component whose work ends by itself (rule Job). Each run is a term, and a
 // scheduler on each host asks for one by a join, which is called a tick here.
 
-// jobState has the last run of a job.
+// jobState has the last run of a job that has used up a period, and the last outcome.
 type jobState struct {
 	Candidate string    `json:"candidate,omitzero"`
 	Confirmed uint64    `json:"confirmed,omitzero"` // the record with which it began
@@ -21,19 +22,55 @@ type jobState struct {
 	Tick      tick      `json:"tick,omitzero"`
 	// IsEarly is set if it counts for the period after that of its tick.
 	IsEarly bool `json:"early,omitzero"`
+	// IsByTick is set if it counts from its tick (rule Tick). Under older rules it counts from Began.
+	IsByTick bool `json:"byTick,omitzero"`
 
-	// IsService is set while a candidate that is no job has joined, or was the last one to join.
+	// IsService is set if a candidate that is no job has joined or led since the last run.
 	IsService bool `json:"service,omitzero"`
 
 	// Failure describes the last run that has ended, if that has failed, and Failed is its epoch.
 	Failure string `json:"failure,omitzero"`
 	Failed  uint64 `json:"failed,omitzero"`
+
+	// Latest is the newest run, with or without a period.
+	Latest *jobRun `json:"latest,omitzero"`
+	// Unstarted is the session of a confirmed term that was no run.
+	Unstarted string `json:"unstarted,omitzero"`
+	// Missed is the first tick since the newest run that was due, and could not start.
+	Missed *missedTick `json:"missed,omitzero"`
+}
+
+// jobRun has what it takes to undo a run (rule NotStarted).
+type jobRun struct {
+	Session     string   `json:"session"`
+	Candidate   string   `json:"candidate"`
+	Incarnation string   `json:"incarnation,omitzero"`
+	Before      jobState `json:"before"` // without its Latest
+}
+
+func (r *jobRun) isBy(k *Candidate) bool {
+	return r != nil && r.Candidate == k.Name && r.Incarnation == k.Incarnation
+}
+
+type missedTick struct {
+	Sequence uint64    `json:"sequence"`
+	At       time.Time `json:"at"`
+	Report   string    `json:"report"`
 }
 
 // tick is a process's request to run a job.
 type tick struct {
 	At      time.Time       `json:"at"`
 	OncePer policy.Duration `json:"oncePer,omitzero"`
+}
+
+// tickOf dates a join by the start of its process (rule Tick).
+func (f *recordApplier) tickOf(d *journal.Join) *tick {
+	t := &tick{At: f.view.time, OncePer: d.OncePer}
+	if f.group.has(feature.Ticks) {
+		t.At = t.At.Add(-time.Duration(d.Waited))
+	}
+	return t
 }
 
 // maxTickError is half a minute, so that no boundary of periods is close to a tick of cron.
@@ -47,12 +84,19 @@ func (t tick) periodOf(at time.Time) time.Time {
 	return at.Add(t.tolerance()).Truncate(time.Duration(t.OncePer))
 }
 
+func (j *jobState) countsFrom() time.Time {
+	if j.IsByTick {
+		return j.Tick.At
+	}
+	return j.Began
+}
+
 // usedPeriod returns the period that the last run has used up, by the length that a tick asks for.
 func (j *jobState) usedPeriod(t tick) time.Time {
 	if j.IsEarly && t.OncePer == j.Tick.OncePer {
-		return maxTime(t.periodOf(j.Began), t.periodOf(j.Tick.At).Add(time.Duration(t.OncePer)))
+		return maxTime(t.periodOf(j.countsFrom()), t.periodOf(j.Tick.At).Add(time.Duration(t.OncePer)))
 	}
-	return t.periodOf(j.Began)
+	return t.periodOf(j.countsFrom())
 }
 
 // isDue reports whether a tick leads to a run (rule OncePer). Ticks may lie on both sides of
@@ -66,7 +110,7 @@ func (j *jobState) isDue(t tick) bool {
 	case 1:
 		return distance >= min(2*maxTickError, length/2)
 	case 0:
-		return t.At.Sub(j.Began) >= length-t.tolerance()
+		return t.At.Sub(j.countsFrom()) >= length-t.tolerance()
 	}
 	return false
 }
@@ -89,6 +133,17 @@ func (c *Component) SkipReason(k *Candidate) string {
 	return AlreadyRun + c.job().Candidate + " started it at " + formatTime(c.job().Began)
 }
 
+// IsSkipTentative reports whether the run for which a candidate is skipped may prove not to
+// have started: its holder is not ready yet, or is this very process, which knows best.
+func (c *Component) IsSkipTentative(k *Candidate) bool {
+	j := c.job()
+	if c.SkipReason(k) == "" || j.Latest == nil || !j.Latest.Before.isDue(*k.Tick) {
+		return false
+	}
+	run, t := j.Latest, c.Term
+	return run.isBy(k) || (t != nil && t.Session == run.Session && !t.Released && t.Ready != "true")
+}
+
 // AlreadyRun begins the reason for which a job is skipped.
 const AlreadyRun = "the job has had its run in this period: "
 
@@ -105,7 +160,7 @@ func (f *recordApplier) namesakeRefusal(d *journal.Join) string {
 	}
 	var skip string
 	if c := f.group.Components[d.Components[0]]; c != nil {
-		skip = c.SkipReason(&Candidate{Tick: &tick{At: f.view.time, OncePer: d.OncePer}})
+		skip = c.SkipReason(&Candidate{Tick: f.tickOf(d)})
 	}
 	return cmp.Or(skip, "another process of this name holds a term")
 }
@@ -115,10 +170,13 @@ func (f *recordApplier) noteTick(k *Candidate, d *journal.Join) {
 	if !d.Job || !f.group.has(feature.Jobs) {
 		k.Tick = nil
 	} else if k.Tick == nil || k.Joined == f.record.Sequence {
-		k.Tick = &tick{At: f.view.time, OncePer: d.OncePer}
+		k.Tick = f.tickOf(d)
 	}
 	for _, name := range k.Components {
 		c := f.group.Components[name]
+		if k.Tick != nil && c.IsJob() && f.group.has(feature.Ticks) {
+			continue // a service's candidate that was killed never leaves
+		}
 		if k.Tick != nil && c.job() == nil {
 			c.mutableHandover().Job = &jobState{}
 		}
@@ -130,24 +188,90 @@ func (f *recordApplier) noteTick(k *Candidate, d *journal.Join) {
 
 // beginRun is called with the first confirmation of a term.
 func (f *recordApplier) beginRun(c *Component) {
-	j := c.job()
-	if j == nil {
+	j, k, isByTick := c.job(), f.group.Candidates[c.Term.Candidate], f.group.has(feature.Ticks)
+	switch {
+	case j == nil:
 		return
+	case !isByTick:
+		j.Latest, j.Missed = nil, nil
+	case c.Term.Released && f.group.Policy.Election == policy.Managed: // its holder has not waited for the answer
+		j.Unstarted = c.Term.Session
+		return
+	default:
+		c.noteRun(k)
 	}
+
 	t := tick{At: f.view.time, OncePer: j.Tick.OncePer}
-	if k := f.group.Candidates[c.Term.Candidate]; k != nil && k.Tick != nil && k.Tick.OncePer != 0 {
+	switch {
+	case k != nil && k.Tick != nil && k.Tick.OncePer != 0:
 		t = *k.Tick
 		j.IsEarly = j.Confirmed != 0 && t.periodOf(t.At).Equal(j.usedPeriod(t))
-	} else {
+	case isByTick:
+		return // a repeat uses up no period
+	default:
 		j.IsEarly = false
 	}
-	j.Candidate, j.Confirmed, j.Began, j.Tick = c.Term.Candidate, f.record.Sequence, f.view.time, t
+	j.Candidate, j.Confirmed, j.Began, j.Tick, j.IsByTick = c.Term.Candidate, f.record.Sequence, f.view.time, t, isByTick
+}
+
+// noteRun makes the open term the newest run. Its holder is nil if that has never joined.
+func (c *Component) noteRun(holder *Candidate) {
+	j, t := c.job(), c.Term
+	if holder != nil {
+		j.IsService = holder.Tick == nil
+	}
+	j.Latest = nil
+	j.Latest = &jobRun{Session: t.Session, Candidate: t.Candidate, Incarnation: t.Incarnation, Before: *j}
+	if j.Missed != nil && j.Failed == 0 && isAlertActive(c.Alerts, alertRunFailed) { // it lasts until a success
+		j.Failed, j.Failure = j.Missed.Sequence, j.Missed.Report
+	}
+	j.Missed = nil
+}
+
+func (f *recordApplier) saysNotStarted(reason string) bool {
+	return f.group.has(feature.Ticks) && strings.HasPrefix(reason, journal.NotStarted)
+}
+
+// noteUnstartedRelease applies rule NotStarted to a release, even if its term has expired meanwhile.
+func (f *recordApplier) noteUnstartedRelease(d *journal.Release) {
+	if j := f.component.job(); j != nil && j.Latest != nil && j.Latest.Session == d.Session && f.saysNotStarted(d.Reason) {
+		f.undoRun(j, d.Reason)
+	}
+}
+
+// noteUnstartedLeave applies rule NotStarted to a leave.
+func (f *recordApplier) noteUnstartedLeave(k *Candidate, reason string) {
+	if k.Tick == nil || !f.saysNotStarted(reason) {
+		return
+	}
+	for _, name := range k.Components {
+		switch j := f.group.Components[name].job(); {
+		case j == nil:
+		case j.Latest.isBy(k):
+			f.undoRun(j, reason)
+		case k.Tick.OncePer != 0 && j.isDue(*k.Tick):
+			f.noteMiss(j, k.Name, reason)
+		}
+	}
+}
+
+func (f *recordApplier) undoRun(j *jobState, reason string) {
+	run, isService := j.Latest, j.IsService
+	*j = run.Before
+	j.Unstarted, j.IsService = run.Session, isService
+	f.noteMiss(j, run.Candidate, reason)
+}
+
+func (f *recordApplier) noteMiss(j *jobState, candidate, reason string) {
+	if j.Missed == nil {
+		j.Missed = &missedTick{Sequence: f.record.Sequence, At: f.view.time, Report: candidate + " " + truncate(reason)}
+	}
 }
 
 // endRun takes a reason for the end of the open term. After an orderly one the run has succeeded.
 func (c *Component) endRun(reason string) {
 	switch j, t := c.job(), c.Term; {
-	case j == nil || !t.Confirmed || j.Failed == t.Epoch:
+	case j == nil || !t.Confirmed || j.Failed == t.Epoch || j.Unstarted == t.Session:
 	case journal.IsFailure(reason):
 		j.Failed, j.Failure = t.Epoch, t.Candidate+" "+truncate(reason)
 	case reason == reasonExpired || reason == reasonLockLost:
@@ -166,9 +290,12 @@ func (j *jobState) keptUntil() time.Time {
 }
 
 func (d *decider) updateRunFailedAlert() {
-	if j := d.component.job(); d.component.IsJob() && j.Failed != 0 {
+	switch j := d.component.job(); {
+	case !d.component.IsJob() || (j.Failed == 0 && j.Missed == nil):
+		d.clearAlert(alertRunFailed, "a later run has succeeded, or the job is retired", 0)
+	case j.Failed != 0:
 		d.raiseAlert(alertRunFailed, j.Failed, func() string { return j.Failure })
-		return
+	case d.component.Term == nil && d.deadlinePassed(j.Missed.At.Add(2*maxTickError)): // until then another host may tick
+		d.raiseAlert(alertRunFailed, j.Missed.Sequence, func() string { return j.Missed.Report })
 	}
-	d.clearAlert(alertRunFailed, "a later run has succeeded, or the job is retired", 0)
 }

@@ -334,6 +334,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) judgement {
 		k.LeftAt = f.view.time
 	}
 	k.Heard = f.record.Sequence
+	f.noteUnstartedLeave(k, d.Reason)
 	f.releaseTerms(k)
 	f.stopTermsAtLeave(k, d.Reason)
 	f.endRefusedElections(k)

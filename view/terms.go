@@ -462,6 +462,7 @@ func (f *recordApplier) requireOpenSession(session string) judgement {
 func (f *recordApplier) applyRelease(d *journal.Release) judgement {
 	result := f.requireOpenSession(d.Session)
 	f.component.markOver(d.Session)
+	f.noteUnstartedRelease(d)
 	if result.Verdict != Applied {
 		// A late release still proves that a former leader has stopped.
 		f.component.markFormerLeaderStopped(d.Session)

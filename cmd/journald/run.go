@@ -26,6 +26,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/witness"
@@ -54,6 +55,9 @@ type runCommand struct {
 	end         context.CancelCauseFunc
 	cause       func() error // of the end, or nil
 	turn        turn
+	ticked      time.Duration // the start of this process, by the boot clock
+	redatings   atomic.Int32  // see isMisdated
+	amended     sync.Map      // see isFirstAttempt
 	jobOutcome  atomic.Pointer[errtext.Outcome]
 	holding     atomic.Pointer[holding]
 	predecessor atomic.Pointer[witness.Holding] // in the Lease
@@ -80,7 +84,7 @@ const (
 )
 
 func newRun(r *remote) *cobra.Command {
-	o := &runCommand{remote: r}
+	o := &runCommand{remote: r, ticked: bootclock.Now()}
 	c := &cobra.Command{
 		Use:   "run GROUP/COMPONENT [-- COMMAND...]",
 		Short: "Run a command on one host at a time",
@@ -227,6 +231,9 @@ func (o *runCommand) run(ctx context.Context) error {
 		tasks.Go(func() { job.ReapOrphans(ctx) })
 	}
 	if o.isJob {
+		if err := o.checkHost(ctx); err != nil {
+			return usageError(err)
+		}
 		tasks.Go(func() { o.limitWait(ctx) })
 	}
 
@@ -251,6 +258,7 @@ func (o *runCommand) lead(ctx, term context.Context, h *holding, signals chan os
 	if err := cmp.Or(context.Cause(term), o.startTurn()); err != nil {
 		return err
 	}
+	o.turn.update(func(t *turn) { t.hasStarted = true })
 	o.holding.Store(h)
 	defer o.holding.Store(nil)
 	if len(o.command) == 0 {

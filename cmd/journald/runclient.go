@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -53,22 +54,36 @@ func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]clie
 	return acks, err
 }
 
-// amend completes an event. A job reports the exit code of its command, whatever has stopped that.
+// amend completes an event. It is called again for each attempt to send that.
 func (o *runCommand) amend(data journal.Data) {
 	var reason *string
 	switch d := data.(type) {
 	case *journal.Join:
 		d.StopWithin, d.Job, d.OncePer = policy.Duration(o.stopWithin()), o.isJob, policy.Duration(o.oncePer)
+		if o.oncePer != 0 && o.isFirstAttempt(d) {
+			d.Waited = policy.Duration((bootclock.Now() - o.ticked).Truncate(time.Millisecond))
+		}
+	case *journal.Confirm:
+		o.turn.update(func(t *turn) { t.hasConfirmed = true })
+	case *journal.Health:
+		o.turn.update(func(t *turn) { t.noteCheck(d) })
 	case *journal.Release:
 		reason = &d.Reason
 	case *journal.Revoke:
 		reason = &d.Reason
 	case *journal.Leave:
+		o.turn.update(func(t *turn) { t.hasLeft = o.cause() != nil })
 		reason = &d.Reason
 	}
-	if outcome := o.jobOutcome.Load(); outcome != nil && reason != nil {
-		*reason = string(*outcome)
+	if o.isJob && reason != nil && o.isFirstAttempt(data) {
+		*reason = o.jobReason(*reason)
 	}
+}
+
+// isFirstAttempt is true once for each event. journald refuses a retry that says something else.
+func (o *runCommand) isFirstAttempt(data journal.Data) bool {
+	_, isRetry := o.amended.LoadOrStore(data, true)
+	return !isRetry
 }
 
 func (c *runClient) awaitJoin(ctx context.Context) error {
@@ -93,6 +108,22 @@ type managedClient struct {
 	runClient
 	lapsed uint64
 	refuse func() // ends the incarnation
+
+	joinSent, joinSeen atomic.Pointer[time.Time] // of its first join
+	redatings          int32                     // the number of misdated incarnations before it
+}
+
+// maxJoinDelay is the time for which a join may be on its way, although it does not state that time.
+const maxJoinDelay = 5 * time.Second
+
+var errMisdated = errors.New("the join was too slow to date the tick")
+
+// isMisdated reports whether journald may take the tick for much younger than it is, as after an
+// outage. The limit doubles each time, so that a slow journald does not prevent the run.
+func (c *managedClient) isMisdated() bool {
+	c.joinSeen.CompareAndSwap(nil, new(time.Now()))
+	sent := c.joinSent.Load()
+	return sent != nil && c.run.oncePer != 0 && c.joinSeen.Load().Sub(*sent) > maxJoinDelay<<c.redatings
 }
 
 // Append implements [client.Client].
@@ -101,7 +132,13 @@ func (c *managedClient) Append(ctx context.Context, events ...journal.Event) ([]
 		switch d := events[i].Data.(type) {
 		case *journal.Join:
 			d.Defers, d.Lapsed = true, c.lapsed
+			c.joinSent.CompareAndSwap(nil, new(time.Now()))
 		case *journal.Confirm:
+			if c.isMisdated() {
+				c.run.redatings.Store(c.redatings + 1)
+				c.refuse() // the next incarnation states the age again
+				return nil, errMisdated
+			}
 			if err := c.run.startTurn(); err != nil {
 				return nil, err
 			}
@@ -130,6 +167,7 @@ func (c *managedClient) Follow(ctx context.Context, name string, notify func(cli
 			refusal.Reset(c.run.timeout)
 		}
 		if s.Joined && s.Incarnation == c.incarnation {
+			c.joinSeen.CompareAndSwap(nil, new(time.Now()))
 			c.markJoined()
 			c.followJob(&s)
 		}
@@ -147,7 +185,7 @@ func (c *managedClient) followJob(s *client.Standing) {
 	case !o.isJob:
 	case s.Job == nil:
 		o.giveUp(usageError(errors.New("--once-per and --wait need a newer journald, on all of its instances")))
-	case s.Job.Skip != "":
+	case s.Job.Skip != "" && !s.Job.Tentative:
 		o.skip(s.Job.Skip)
 	case s.Job.Running == o.name: // this process, or one whose lease has ended
 		o.noteHolder("", time.Duration(s.Policy.Lease.Duration))

@@ -4,10 +4,12 @@ import (
 	"context"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/witness"
 	"github.com/leadership-journal/journald/journal"
@@ -83,6 +85,62 @@ func TestRunClientAmendsEachEventOfABatch(t *testing.T) {
 		appendBatch(t, c, &journal.Health{}, join)
 		require.True(t, isRefused)
 	})
+}
+
+func TestJobSaysWhetherItHasStarted(t *testing.T) {
+	_, c, _ := wrapClient(t)
+	release := func() string {
+		d := &journal.Release{Reason: "lost"}
+		appendBatch(t, c, d)
+		return d.Reason
+	}
+	require.Equal(t, "lost", release())
+	appendBatch(t, c, &journal.Confirm{})
+	require.Equal(t, journal.NotStarted+": its term had ended", release())
+	c.run.turn.hasStarted = true
+	require.Equal(t, "lost", release())
+}
+
+func TestJobRetriesItsEventsUnchanged(t *testing.T) {
+	_, c, _ := wrapClient(t)
+	c.run.oncePer = time.Hour
+	join, release := &journal.Join{}, &journal.Release{Reason: "lost"}
+	appendBatch(t, c, join, release)
+	waited := join.Waited
+	c.run.ticked, c.run.cause = -time.Minute, func() error { return errTerminated }
+	appendBatch(t, c, join, release)
+	require.Equal(t, waited, join.Waited)
+	require.Equal(t, "lost", release.Reason)
+}
+
+func TestJobDoesNotStartAfterACheckHasFailedDuringItsWait(t *testing.T) {
+	_, c, _ := wrapClient(t)
+	ctx, end := context.WithCancelCause(t.Context())
+	c.run.end, c.run.cause = end, func() error { return context.Cause(ctx) }
+	appendBatch(t, c, &journal.Health{Check: "a", Status: "fail"}, &journal.Health{Check: "a", Status: "pass"})
+	require.NoError(t, c.run.startTurn())
+	appendBatch(t, c, &journal.Health{Check: "a", Status: "fail"}, &journal.Health{Check: "b", Status: "pass"})
+	require.ErrorIs(t, c.run.startTurn(), errUnfit)
+}
+
+func TestJobStatesItsAgeAgainAfterASlowJoin(t *testing.T) {
+	_, c, _ := wrapClient(t)
+	c.run.oncePer, c.run.ticked = time.Hour, bootclock.Now()-time.Minute
+	for _, want := range []bool{true, false} {
+		var isRefused bool
+		c = &managedClient{runClient: c.runClient, redatings: c.run.redatings.Load(), refuse: func() { isRefused = true }}
+		now, join := time.Now(), &journal.Join{}
+		c.joinSent.Store(new(now.Add(-maxJoinDelay - time.Second)))
+		c.joinSeen.Store(&now)
+		appendBatch(t, c, join)
+		require.GreaterOrEqual(t, time.Duration(join.Waited), time.Minute)
+		for range 2 { // a retry gets the same answer
+			_, err := c.Append(t.Context(), journal.Event{Data: &journal.Confirm{}})
+			require.Equal(t, want, err != nil)
+		}
+		require.Equal(t, want, isRefused)
+		require.Equal(t, !want, c.run.turn.hasConfirmed)
+	}
 }
 
 func TestRunClientFindsTheGrantOfABatch(t *testing.T) {

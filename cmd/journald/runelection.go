@@ -98,7 +98,40 @@ func (o *runCommand) runCandidate(
 			return candidateExit(ctx, err)
 		}
 	}
+	if o.isJob && elector == nil {
+		if err := o.recordTick(ctx, connection); err != nil {
+			o.logger.Info("journald was not told why the command is not run", "error", err)
+		}
+	}
 	return nil
+}
+
+// recordTick leaves the reason in the journal if a job has given up before it could join.
+// An unfit host also joins for that moment, so that journald misses the run if no other takes it.
+func (o *runCommand) recordTick(ctx context.Context, connection client.Client) error {
+	var isNeeded bool
+	isUnfit := errors.Is(o.cause(), errUnfit)
+	o.turn.update(func(t *turn) { isNeeded = !t.hasLeft && !t.hasConfirmed && (isUnfit || t.lease != 0) })
+	if !isNeeded {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), o.timeout)
+	defer cancel()
+	if s, err := standingOf(ctx, connection, o.name); err != nil || s.IsExternal() {
+		return err
+	}
+	leave := &journal.Leave{Candidate: o.name, Incarnation: uuid.NewString()}
+	var events []journal.Event
+	add := func(d journal.Data) {
+		o.amend(d)
+		events = append(events, journal.Event{ID: uuid.NewString(), Source: journal.SourceOf(d), Group: o.group, Time: time.Now(), Data: d})
+	}
+	if isUnfit {
+		add(&journal.Join{Candidate: o.name, Incarnation: leave.Incarnation, Components: []string{o.component}, Managed: true, Defers: true})
+	}
+	add(leave)
+	_, err := connection.Append(ctx, events...)
+	return err
 }
 
 // runIncarnation takes part until ctx ends, or a process of the same name is in its way.
@@ -120,7 +153,7 @@ func (o *runCommand) runIncarnation(ctx context.Context, cfg candidate.Config, c
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
-	cfg.Client = &managedClient{runClient: base, lapsed: lapsed, refuse: cancel}
+	cfg.Client = &managedClient{runClient: base, lapsed: lapsed, refuse: cancel, redatings: o.redatings.Load()}
 	return candidate.Run(inner, cfg, callbacks)
 }
 

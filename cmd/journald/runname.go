@@ -83,6 +83,10 @@ func (n *namesake) report(s *client.Standing) {
 		holder = o.name
 	}
 	if o.lease == "" {
+		if o.isJob && s.Job != nil && (len(s.Terms) == 0 || s.Terms[0].Component != o.component) {
+			n.queueBehindJob(s)
+			return
+		}
 		o.noteHolder(holder, time.Duration(s.Policy.Lease.Duration))
 		if len(s.Terms) > 0 && s.Terms[0].Component != o.component && n.isAlive {
 			o.giveUp(&exitError{code: exitConflict, err: fmt.Errorf("%s leads %s; give each program its own --name", o.name, s.Terms[0].Component)})
@@ -96,6 +100,20 @@ func (n *namesake) report(s *client.Standing) {
 			return
 		}
 		o.logger.Warn("waiting for another process of this name to end or lose its lease", "candidate", o.name)
+	}
+}
+
+// queueBehindJob waits quietly, since the jobs of one pod or token take turns with their name.
+func (n *namesake) queueBehindJob(s *client.Standing) {
+	n.run.turn.update(func(t *turn) {
+		t.holder, t.lease, t.otherJob = "", time.Duration(s.Policy.Lease.Duration), "another job"
+		if len(s.Terms) > 0 {
+			t.otherJob = s.Terms[0].Component
+		}
+	})
+	if !n.hasWarned {
+		n.hasWarned = true
+		n.run.logger.Info("waiting for another job of this name to end", "candidate", n.run.name)
 	}
 }
 

@@ -146,6 +146,7 @@ func joinArguments(d *journal.Join) yamlMap {
 		addIfSet("stopWithin", d.StopWithin).
 		addIfSet("job", d.Job).
 		addIfSet("oncePer", d.OncePer).
+		addIfSet("waited", d.Waited).
 		addIfSet("heartbeats", d.Heartbeats).
 		addIfSet("renews", d.Renews).
 		addIfSet("defers", d.Defers && d.Lapsed == 0) // a run has other sequences

@@ -58,6 +58,8 @@ type Candidate struct {
 type Job struct {
 	Running string `json:"running,omitzero"` // the candidate that runs the job now
 	Skip    string `json:"skip,omitzero"`    // why this one will not be elected
+	// Tentative is set while the run that Skip names may prove not to have started.
+	Tentative bool `json:"tentative,omitzero"`
 }
 
 func jobOf(g *view.Group, k *view.Candidate) *Job {
@@ -65,7 +67,7 @@ func jobOf(g *view.Group, k *view.Candidate) *Job {
 		return nil
 	}
 	c := g.Components[k.Components[0]]
-	job := &Job{Skip: c.SkipReason(k)}
+	job := &Job{Skip: c.SkipReason(k), Tentative: c.IsSkipTentative(k)}
 	if t := c.Term; t != nil && t.Confirmed && t.StoppedAt().IsZero() {
 		job.Running = t.Candidate
 	}

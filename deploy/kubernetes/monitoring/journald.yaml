@@ -57,7 +57,7 @@ spec:
           annotations:
             summary: "The last run of the job {{ $labels.group }}/{{ $labels.component }} has failed"
             description: >-
-              Its command has failed, or its host was lost during the run. `journald history
+              Its command has failed or was not started, or its host was lost during the run. `journald history
               {{ $labels.group }}/{{ $labels.component }}` shows the host and the exit code. The next successful run ends the alert.
         - alert: CandidateFailing
           expr: 'max by (namespace, job, group) (journald_alerts_active{name="CandidateFailing"}) > 0'

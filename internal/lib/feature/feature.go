@@ -57,6 +57,8 @@ const (
 	LockDelay        Feature = 6 // rule LockDelay
 	SafeTransfers    Feature = 6 // rules SignOfLife and Fallback, and a candidate's own time to stop
 
+	Ticks Feature = 7 // rules Tick and NotStarted, and a job's run makes its component a job
+
 	SignsOfLife   Feature = 7 // rules LeaderSilent and AgentSilent, and a repeated grant is a sign of life
 	FactualAlerts Feature = 7 // silence does not resolve YieldBlocked, NoLeader follows any revoke, and an unconfirmed term is downtime
 	SharedFaults  Feature = 7 // rule SharedFault

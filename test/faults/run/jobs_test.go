@@ -3,6 +3,12 @@
 package run_test
 
 import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,6 +41,57 @@ func TestOncePer(t *testing.T) {
 	require.Contains(t, u.run(0, "why shop/backup"), "a job between two runs")
 	require.Regexp(t, `exited with code 0.*exited with code 3`, u.run(0, "history shop/backup"))
 	require.Contains(t, u.run(0, "report"), "shop/backup 100.000% 0s")
+	u.run(0, "verify")
+}
+
+func TestJobLeavesItsRunToAHealthyHost(t *testing.T) {
+	t.Parallel()
+	u, line := userOf(t, serve(t, patient)), "run shop/backup --once-per 1000d --check-every 5m --check true --name "
+	require.Contains(t, u.run(1, line+"sick --check false -- echo saved"), "its host fails a check (check-2")
+	require.Equal(t, "saved", u.run(0, line+"well -- echo saved"))
+	require.Contains(t, u.run(0, "why shop/backup --candidate sick"), "its host fails a check")
+}
+
+func TestJobsOfOneNameTakeTurns(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	first := u.start("run shop/backup --name pod --once-per 1h -- sh -c", worker).says("works")
+	second := u.start("run shop/report --name pod --once-per 1h -- echo ran")
+	u.await("run shop/mail --name pod --wait 2s -- true", "pod still runs backup")
+	require.Contains(t, u.run(0, "get events shop"), "skipped: pod still runs backup")
+	first.signal(syscall.SIGTERM)
+	require.Zero(t, second.exit())
+	require.Equal(t, "ran\n", second.String())
+}
+
+// The first host is stopped while it waits for the answer to its confirmation.
+func TestRunThatNeverBeganGoesToTheNextHost(t *testing.T) {
+	t.Parallel()
+	server := serve(t, patient)
+	target, err := url.Parse(server.URL())
+	require.NoError(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	link := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // journald refuses a part
+		if r.Body = io.NopCloser(bytes.NewReader(body)); !bytes.Contains(body, []byte("confirm")) {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		proxy.ServeHTTP(httptest.NewRecorder(), r)
+		<-r.Context().Done()
+	}))
+	t.Cleanup(link.Close)
+
+	u, line := userOf(t, server), "run shop/backup --once-per 1000d --name "
+	first := u.start(line + "first --server " + link.URL + " -- echo saved")
+	u.await("get leaders", "confirmed first")
+	second := u.start(line + "second -- echo saved")
+	u.await("get candidates", "second")
+	first.signal(syscall.SIGTERM)
+	require.Equal(t, 143, first.exit())
+	require.Zero(t, second.exit())
+	require.Equal(t, "saved\n", second.String())
+	require.Contains(t, u.run(0, "history shop/backup"), "its command was not started")
 	u.run(0, "verify")
 }
 

@@ -136,6 +136,8 @@ func TestScheduleInASecuredCluster(t *testing.T) {
 	}
 	next.says("works")
 	operator.await("why shop/job", "token:operator")
+	host("host-e").run(1, "run shop/backup --name host-e --once-per 1h --timeout 1m --check false -- echo ran")
+	operator.await("why shop/backup --candidate host-e", "fails a check")
 	require.Equal(t, "ran", host("host-c").run(0, "run shop/backup --name host-c --once-per 1h -- echo ran"))
 	require.Empty(t, host("host-d").run(0, "run shop/backup --name host-d --once-per 1h -- echo ran"))
 	require.Empty(t, b.run(0, "run shop/job --name host-b --wait 0 -- echo ran"))
