@@ -254,7 +254,9 @@ func (c *httpClient) tryServers(
 		index := (int(first) + n) % len(c.servers)
 		share := attemptTimeout(ctx, timeout, len(c.servers)-n)
 		sendCtx, cancel := context.WithTimeout(ctx, share)
+		sendCtx, _, stop := c.unlessHung(sendCtx, index)
 		err := send(sendCtx, c.servers[index], share)
+		stop()
 		cancel()
 
 		response, ok := errors.AsType[*responseError](err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -16,12 +15,21 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view/standing"
 )
 
-// defaultStreamTimeout is the time without any data after which a stream is
-// considered broken. journald sends a comment at least every 5 s.
-const defaultStreamTimeout = 12 * time.Second
+const (
+	// keepAliveEvery is the longest time between two of journald's comments.
+	keepAliveEvery = 5 * time.Second
+	// defaultStreamTimeout is the time without any data after which a stream is
+	// considered broken.
+	defaultStreamTimeout = 12 * time.Second
+)
+
+// holderDoublings keeps a leader's backoff at 200 ms, since its work waits for
+// journald's return. The many others must not flood a server that starts.
+const holderDoublings = 2
 
 var errStreamTimeout = errors.New("the journald has stopped sending data")
 
@@ -42,7 +50,7 @@ func (c *httpClient) Follow(
 	failures := 0
 	for index := int(c.preferredServer.Load()); ; index++ {
 		server := c.servers[index%len(c.servers)]
-		err := f.readStream(callCtx, server)
+		err := f.readStream(callCtx, index%len(c.servers))
 		if callbackErr, ok := errors.AsType[*notifyError](err); ok {
 			return callbackErr.err
 		}
@@ -61,6 +69,9 @@ func (c *httpClient) Follow(
 		c.logger.Log(ctx, failureLevel(failures), "reconnecting to follow the candidate",
 			"candidate", candidate, "group", c.group,
 			"server", redact.Servers(server.String()), "error", err)
+		if f.holdsLease {
+			failures = min(failures, holderDoublings)
+		}
 		backoff(callCtx, failures)
 	}
 }
@@ -77,6 +88,7 @@ type follower struct {
 	notified        bool      // notify has been called
 	lastSequence    uint64    // sequence of the state in the last call of notify
 	lastTime        time.Time // time of that state; zero if the server is too old to tell
+	holdsLease      bool      // that state has a managed term
 	everConnected   bool      // an earlier stream was opened successfully
 	streamDelivered bool      // the current stream has delivered a state
 	streamState     Standing  // the last one of them, to which the next changes apply
@@ -90,7 +102,8 @@ func (e *notifyError) Error() string { return e.err.Error() }
 
 // readStream opens a stream of events, and reads it until it ends, fails or
 // times out.
-func (f *follower) readStream(ctx context.Context, server *url.URL) error {
+func (f *follower) readStream(ctx context.Context, index int) error {
+	server := f.client.servers[index]
 	f.streamDelivered = false
 
 	// A dead connection may never report an error. The timer cancels the
@@ -99,6 +112,8 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 	defer cancel(nil)
 	idleTimer := time.AfterFunc(f.client.streamTimeout, func() { cancel(errStreamTimeout) })
 	defer idleTimer.Stop()
+	ctx, overdue, stop := f.client.unlessHung(ctx, index)
+	defer stop()
 
 	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {api.Changes}}
 	if f.notified {
@@ -121,7 +136,10 @@ func (f *follower) readStream(ctx context.Context, server *url.URL) error {
 	}
 	f.everConnected = true
 
-	events := sse.NewReader(response.Body, func() { idleTimer.Reset(f.client.streamTimeout) })
+	events := sse.NewReader(response.Body, func() {
+		idleTimer.Reset(f.client.streamTimeout)
+		overdue.Reset(keepAliveEvery + overdueAfter)
+	})
 	for {
 		e, err := events.Next()
 		if err != nil {
@@ -160,7 +178,7 @@ func (f *follower) handle(e sse.Event) error {
 	if err := f.notify(s); err != nil {
 		return &notifyError{err}
 	}
-	f.notified = true
+	f.notified, f.holdsLease = true, len(s.Terms) > 0 && s.Policy.Election == policy.Managed
 	f.lastSequence, f.lastTime = s.Sequence, s.Time
 	return nil
 }

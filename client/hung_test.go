@@ -1,0 +1,78 @@
+package client
+
+import (
+	"io"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+)
+
+// delayedServers answers each request after a time, or refuses it if that is negative.
+type delayedServers func(*http.Request) time.Duration
+
+func (delay delayedServers) RoundTrip(r *http.Request) (*http.Response, error) {
+	if d := delay(r); d < 0 || !sleep.For(r.Context(), d) {
+		return nil, io.ErrUnexpectedEOF
+	}
+	body := "{}"
+	if strings.HasSuffix(r.URL.Path, "/watch") {
+		body = `data: {"sequence":1` + time.Now().Format("0405") + `,"candidate":"k","terms":[{}],"policy":{"election":"managed"}}` + "\n\n"
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(body))}, nil
+}
+
+func openDelayed(t *testing.T, delay delayedServers) Client {
+	c, err := Open(t.Context(), Options{Server: "http://a,http://b", Group: "g", Logger: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	c.(*httpClient).http.Transport = delay
+	return c
+}
+
+func TestHungServerIsLeftAndASlowOneIsNot(t *testing.T) {
+	for _, call := range []func(*testing.T, Client){
+		func(t *testing.T, c Client) {
+			require.Equal(t, io.EOF, c.Follow(t.Context(), "k", func(Standing) error { return io.EOF }))
+		},
+		func(t *testing.T, c Client) {
+			_, err := c.Renew(t.Context(), alive.Key{}, alive.Heartbeat{}, 0)
+			require.NoError(t, err)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			c := openDelayed(t, func(r *http.Request) time.Duration { return map[string]time.Duration{"a": time.Hour}[r.URL.Host] })
+			call(t, c)
+			call(t, c)
+			require.Less(t, time.Since(began), 3*time.Second)
+
+			began = time.Now()
+			call(t, openDelayed(t, func(*http.Request) time.Duration { return 4 * time.Second }))
+			require.Equal(t, 4*time.Second, time.Since(began))
+		})
+	}
+}
+
+func TestLeaderFollowsSoonAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		back := time.Now()
+		c := openDelayed(t, func(*http.Request) time.Duration { return min(time.Since(back), 0) })
+		for range 10 {
+			began := time.Now()
+			require.Equal(t, io.EOF, c.Follow(t.Context(), "k", func(Standing) error {
+				if back = began.Add(time.Minute); time.Now().Before(back) {
+					return nil
+				}
+				return io.EOF
+			}))
+			require.LessOrEqual(t, time.Since(back), 200*time.Millisecond)
+		}
+	})
+}
