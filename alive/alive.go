@@ -45,7 +45,8 @@ type Heartbeat struct {
 	Lease policy.Duration `json:"lease,omitzero"`
 
 	// Run is the number of the last health run in which all checks passed.
-	// It is for information only.
+	// No lease depends on it. For a client of the route campaign it is a random
+	// number, which tells processes with one incarnation apart.
 	Run uint64 `json:"run,omitzero"`
 
 	// Replaces is the revision of the key before this renewal, or 0 if

@@ -209,6 +209,8 @@ func (i *callerInstance) CatchUp(context.Context) error {
 	return nil
 }
 
+func (i *callerInstance) DecidesAlone() bool { return !i.lags }
+
 func (i *callerInstance) AwaitChange(ctx context.Context) bool {
 	select {
 	case <-i.seen:

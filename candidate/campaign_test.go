@@ -170,6 +170,37 @@ func TestCampaignStories(t *testing.T) {
 			askFor(3, a)
 			require.Contains(t, a.ask().Warning, "no standby")
 		},
+		"a leader needs no append after a restart, also if an answer is lost": func(t *testing.T, s *simulation, a, _ *steppedCaller) {
+			s.update(func() { s.loseBucket(); s.replaceCore() })
+			before, epoch := s.journal.Sequence(), a.Epoch
+			new(*a).ask()
+			askFor(30, a)
+			require.Equal(t, epoch, a.Epoch)
+			require.Equal(t, before, s.journal.Sequence())
+		},
+		"forks with one incarnation become namesakes": func(t *testing.T, s *simulation, a, b *steppedCaller) {
+			b.resign()
+			early, late, epoch := new(s.steppedCaller("a", "1")), new(s.steppedCaller("a", "1")), a.Epoch
+			require.True(t, early.ask().Leads, "it looks like a copy of the first request")
+			for range 30 {
+				askFor(1, a, early, late)
+				require.Equal(t, []uint64{epoch, 0, 0}, []uint64{a.Epoch, early.Epoch, late.Epoch})
+			}
+			require.Contains(t, early.ask().Warning, "same incarnation")
+			require.Equal(t, 3, s.countRecords("join"))
+			askFor(14, early)
+			require.Zero(t, early.Epoch)
+			askFor(3, early, late)
+			require.Greater(t, early.Epoch, epoch)
+			require.Zero(t, late.Epoch)
+		},
+		"a standby waits for the leader of a lost journal": func(t *testing.T, _ *simulation, _, b *steppedCaller) {
+			b.election = newSimulation(t, managedPolicy()).steppedCaller("b", "1").election
+			askFor(15, b)
+			require.Contains(t, b.ask().Reason, "lost its data")
+			askFor(1, b)
+			require.NotZero(t, b.Epoch)
+		},
 		"a cursor outlives its journal": func(t *testing.T, _ *simulation, a, _ *steppedCaller) {
 			a.election, a.Epoch = newSimulation(t, managedPolicy()).steppedCaller("a", "1").election, 0
 			askFor(2, a)

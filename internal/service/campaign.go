@@ -118,6 +118,10 @@ func (i *campaignInstance) Reach(ctx context.Context, sequence uint64) bool {
 
 func (i *campaignInstance) CatchUp(ctx context.Context) error { return i.service.AwaitJournalEnd(ctx) }
 
+func (i *campaignInstance) DecidesAlone() bool {
+	return i.service.opts.Projector.Status().Newest && i.service.IsCurrent()
+}
+
 func (i *campaignInstance) AwaitChange(ctx context.Context) bool {
 	select {
 	case <-i.subscriber.changed:

@@ -11,6 +11,8 @@ package campaign
 import (
 	"cmp"
 	"context"
+	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
@@ -34,6 +36,9 @@ type Instance interface {
 	AwaitChange(ctx context.Context) bool
 	// Submit stores events, and returns when the view has them.
 	Submit(ctx context.Context, events ...journal.Event) ([]api.Ack, error)
+	// DecidesAlone reports whether the newest takeover in a current view is this
+	// instance's. Its liveness then has each lease that was ended.
+	DecidesAlone() bool
 	// Renew is [alive.Bucket.Renew]. Its error wraps any conflict.
 	Renew(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error)
 }
@@ -59,6 +64,7 @@ type call struct {
 	joinedAt     time.Time // zero unless this call has joined
 	hasGivenUp   bool      // it has released a term without need
 	isChallenged bool      // it may be an old one, so the client must ask again
+	awaitsLoss   bool      // see awaitsLostLeader
 	endedUpTo    uint64    // the lease does not cover terms up to this epoch
 	deferredTo   [3]uint64 // see namesakeMark
 	ended        error     // what the next request will be refused with
@@ -101,7 +107,7 @@ func (c *call) begin(ctx context.Context) (err error) {
 	if c.last, err = c.parseCursor(); err != nil {
 		return Invalid(err)
 	}
-	c.next = cursor{told: c.last.told, at: time.Now()}
+	c.next = cursor{told: c.last.told, at: time.Now(), chain: c.last.chain, twin: c.last.twin}
 
 	ctx, cancel := context.WithTimeout(ctx, moment)
 	defer cancel()
@@ -110,7 +116,7 @@ func (c *call) begin(ctx context.Context) (err error) {
 	}
 	err = c.look()
 	if c.Cursor == "" {
-		c.last.sequence = c.sequence
+		c.last.sequence, c.next.chain = c.sequence, 1+uint64(rand.Uint32()) //nolint:gosec // not a secret
 	}
 	if c.Cursor == "" && c.isMember {
 		c.warning = "without a cursor this counts as a copy of the first request, and reports neither health nor a stop"
@@ -123,6 +129,10 @@ func (c *call) obstacle() string {
 	switch t := c.term; {
 	case c.ended != nil:
 		return c.ended.Error()
+	case c.next.twin != c.last.twin:
+		return c.nameIsTaken()
+	case c.awaitsLoss:
+		return "journald has lost its data, and the former leader may work until its lease has passed"
 	case c.isChallenged:
 		return "its last answer is old; ask again"
 	case !c.isMember || (t == nil && c.namesakeEpoch != 0):
@@ -196,6 +206,9 @@ func (c *call) answer() *api.CampaignResult {
 	}
 	if a.Leads && c.term.Held != 0 {
 		a.Warning = yieldIsBlocked
+	}
+	if c.next.twin != 0 {
+		a.Warning = strings.TrimSuffix(sharedIncarnation+"; "+a.Warning, "; ")
 	}
 	if isUrgent := !a.Leads && c.hasNews(); c.WaitMs == 0 && !isUrgent {
 		a.AskAgainInMs = max(c.interval()-time.Since(c.next.at), 0).Milliseconds()

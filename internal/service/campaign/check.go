@@ -14,7 +14,7 @@ import (
 const (
 	// MaxWait is the longest wait that a request may ask for.
 	MaxWait = time.Minute
-	// maxID leaves room for returnMark and a sequence after an incarnation or a session.
+	// maxID leaves room for a chain, returnMark and a sequence after an incarnation or a session.
 	maxID = 100
 )
 

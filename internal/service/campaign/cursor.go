@@ -23,11 +23,14 @@ type cursor struct {
 	lease    time.Duration // behind the answer's validity
 
 	peeked  uint64        // without a heartbeat, and in each report: the key's revision plus 1
-	silence time.Duration // for which a namesake has left it at that
+	silence time.Duration // for which a namesake has left it at that, or the journal has not known the client
 
 	orders    uint64 // in the answer to a report, see report.orders
 	heldAt    int64  // the last report of a session, in Unix milliseconds
 	repeatsAt int64  // the earliest time for another grant of that session, likewise
+
+	chain uint64 // drawn for the answer to a first campaign request, see sharesIncarnation
+	twin  uint64 // the chain, once another process was found to have the same incarnation
 }
 
 // formatCursor encodes a checksum, which ties the cursor to its caller, and the
@@ -40,7 +43,7 @@ func (c *caller) formatCursor(k cursor) string {
 	var data []byte
 	for _, n := range []uint64{
 		k.sequence, uint64(k.at.UnixMilli()), k.told, leads, k.revision, k.joined, uint64(k.lease), k.peeked, uint64(k.silence),
-		k.orders, uint64(k.heldAt), uint64(k.repeatsAt),
+		k.orders, uint64(k.heldAt), uint64(k.repeatsAt), k.chain, k.twin,
 	} {
 		data = binary.AppendUvarint(data, n)
 	}
@@ -73,7 +76,7 @@ func (c *caller) parseCursor() (cursor, error) {
 	k := cursor{
 		sequence: next(), at: time.UnixMilli(int64(next())), told: next(), leads: next() != 0,
 		revision: next(), joined: next(), lease: time.Duration(next()), peeked: next(), silence: time.Duration(next()),
-		orders: next(), heldAt: int64(next()), repeatsAt: int64(next()),
+		orders: next(), heldAt: int64(next()), repeatsAt: int64(next()), chain: next(), twin: next(),
 	}
 	if c.Epoch != 0 && c.Epoch != k.told {
 		return cursor{}, &journal.FieldError{Field: "epoch", Problem: "is not the last one that was given; leave it out if no work runs"}

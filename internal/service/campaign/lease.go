@@ -13,6 +13,8 @@ import (
 // maxLostAnswers is the number of the caller's own heartbeats that one renewal follows.
 const maxLostAnswers = 8
 
+const leaseHasChanged = "the lease has changed during this request; try again"
+
 // noRevision is that of no key, so the conflict of a write only tells what is there.
 const noRevision = math.MaxInt64
 
@@ -20,8 +22,11 @@ const noRevision = math.MaxInt64
 //
 // An unbroken chain of heartbeats from the cursor's revision proves that
 // journald has not ended the lease. Otherwise a tombstone may have been lost
-// with the bucket, and only a join makes the lease certain again.
+// with the bucket, and only the deciding instance or a join makes the lease certain again.
 func (c *call) renew(ctx context.Context) error {
+	if c.awaitsLoss = c.awaitsLostLeader(); c.awaitsLoss {
+		return nil
+	}
 	revision := c.last.revision
 	if revision == 0 || !c.isMember || c.last.joined != c.joined {
 		revision = noRevision
@@ -32,6 +37,10 @@ func (c *call) renew(ctx context.Context) error {
 		return err
 	}
 
+	if c.sharesIncarnation(key) { // nothing is stored, since this may be a late first request
+		c.next.twin, c.isChallenged = c.next.chain, true
+		return nil
+	}
 	c.next.peeked, c.endedUpTo = key.Revision+1, key.Until
 	if c.hasLostTerm() || c.yieldsName(key) {
 		return nil
@@ -39,7 +48,51 @@ func (c *call) renew(ctx context.Context) error {
 	if c.isChallenged = c.mayBeOld(); c.isChallenged {
 		return nil
 	}
+	if revision != noRevision && (key.Revision == 0 || key.Incarnation == c.holder) && c.isLeaseIntact() {
+		return c.resumeLease(ctx, key)
+	}
 	return c.restartLease(ctx, key)
+}
+
+// awaitsLostLeader keeps a standby out of a journal that has lost its data, until
+// a lease has passed or a leader is back. The former leader joins at once.
+func (c *call) awaitsLostLeader() bool {
+	if c.last.joined == 0 || c.holder != "" || c.last.leads || c.Epoch != 0 || c.leader != nil {
+		return false
+	}
+	waited := time.Nanosecond // the outage does not count, since the leader may have renewed in it
+	if c.last.silence != 0 {
+		waited = c.last.silence + min(c.cursorAge(), c.interval())
+	}
+	if waited > c.last.lease {
+		return false
+	}
+	c.next.joined, c.next.lease, c.next.silence = c.last.joined, c.last.lease, waited
+	return true
+}
+
+// isLeaseIntact reports whether this instance knows that nobody has ended the lease of a working caller.
+func (c *call) isLeaseIntact() bool {
+	return c.term != nil && c.term.Epoch == c.Epoch && c.term.Stopped == 0 && !c.hasLapsed && c.DecidesAlone()
+}
+
+// resumeLease begins a new chain of heartbeats without an append, so that a
+// leader outlasts a restart on a full journal. A tombstone after that heartbeat
+// breaks the new chain, and one before it shows in the second look.
+func (c *call) resumeLease(ctx context.Context, key alive.Entry) error {
+	if _, err := c.write(ctx, key.Revision, c.longestLease); err != nil {
+		return err
+	}
+	if err := c.CatchUp(ctx); err != nil {
+		return err
+	}
+	if err := c.look(); err != nil {
+		return err
+	}
+	if c.next.revision == 0 || !c.isLeaseIntact() {
+		return unavailable(leaseHasChanged)
+	}
+	return nil
 }
 
 // hasLostTerm reports whether the key has a tombstone for the caller's term.
@@ -63,7 +116,7 @@ func (c *call) restartLease(ctx context.Context, key alive.Entry) error {
 	}
 	// A missing key looks the same after the join's lease has ended and the bucket was lost again.
 	if c.next.revision == 0 || time.Since(c.joinedAt) > validity(c.lease()) {
-		return unavailable("the lease has changed during this request; try again")
+		return unavailable(leaseHasChanged)
 	}
 	return nil
 }
@@ -72,7 +125,7 @@ func (c *call) restartLease(ctx context.Context, key alive.Entry) error {
 // directly follow it. If the key has anything else, write returns that.
 func (c *call) write(ctx context.Context, revision uint64, atLeast time.Duration) (found alive.Entry, err error) {
 	key := alive.Key{Group: c.Group, Candidate: c.Candidate}
-	beat := alive.Heartbeat{Incarnation: c.joiningIncarnation(), Lease: policy.Duration(max(c.lease(), atLeast))}
+	beat := alive.Heartbeat{Incarnation: c.joiningIncarnation(), Lease: policy.Duration(max(c.lease(), atLeast)), Run: c.last.chain}
 	for range maxLostAnswers {
 		written, err := c.Renew(ctx, key, beat, revision)
 		conflict, isConflict := errors.AsType[*alive.Conflict](err)
@@ -87,7 +140,7 @@ func (c *call) write(ctx context.Context, revision uint64, atLeast time.Duration
 			return alive.Entry{}, nil
 		}
 		found = *conflict.Found
-		if found.Incarnation != beat.Incarnation || found.Until != 0 || found.Replaces != revision {
+		if found.Incarnation != beat.Incarnation || found.Until != 0 || found.Replaces != revision || c.sharesIncarnation(found) {
 			break
 		}
 		revision, beat.Lease = found.Revision, max(beat.Lease, found.Lease)

@@ -16,9 +16,27 @@ import (
 
 const returnMark = "~"
 
+const sharedIncarnation = "another process sends the same incarnation, so this one counts as its namesake; " +
+	"draw the id in each process, after any fork"
+
+// id returns the request's incarnation, made unique if that is shared.
+func (c *caller) id() string {
+	if c.last.twin == 0 {
+		return c.Incarnation
+	}
+	return c.Incarnation + "-" + strconv.FormatUint(c.last.twin, 36)
+}
+
+// sharesIncarnation reports whether another process with the caller's id has written a heartbeat.
+// A client goes on from only one answer to its first request, so all its cursors
+// have one chain, which its heartbeats state. A cursor of an older journald has none.
+func (c *call) sharesIncarnation(key alive.Entry) bool {
+	return c.isOwn(key.Incarnation) && key.Run != 0 && c.next.chain != 0 && key.Run != c.next.chain
+}
+
 func (c *caller) isOwn(incarnation string) bool {
 	id, _, _ := strings.Cut(incarnation, returnMark)
-	return id == c.Incarnation
+	return id == c.id()
 }
 
 // joiningIncarnation is the same for all copies of a request.
@@ -27,9 +45,9 @@ func (c *caller) joiningIncarnation() string {
 	case c.isMember:
 		return c.holder
 	case c.wasReplaced:
-		return c.Incarnation + returnMark + strconv.FormatUint(c.heard, 10)
+		return c.id() + returnMark + strconv.FormatUint(c.heard, 10)
 	}
-	return c.Incarnation
+	return c.id()
 }
 
 func (c *call) readNamesakes(g *view.Group) {

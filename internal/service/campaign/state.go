@@ -27,6 +27,7 @@ type state struct {
 	wasReplaced bool   // the journal refuses joins under the caller's own id
 
 	term          *view.Term // the caller's, until it is released
+	hasLapsed     bool       // this instance has seen the lease of that term expire
 	published     string     // the address of that term
 	namesakeEpoch uint64     // the newest unreleased term of another process with this name
 	lapsedEpoch   uint64     // the newest of those that has no lease to protect
@@ -112,6 +113,8 @@ func (c *call) readTerm(g *view.Group, component *view.Component, live view.Live
 	case t.Released:
 	case t.Candidate == c.Candidate && c.isOwn(t.Incarnation):
 		c.readOwnTerm(component)
+		end := live.Ended[view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}]
+		c.hasLapsed = live.HasLapsed(g, t) || end.Sequence >= t.Epoch
 	case t.Confirmed && t.Stopped == 0 && info != nil && !live.HasLapsed(g, t):
 		c.leader, c.leaderSince = &api.CampaignLeader{Candidate: t.Candidate, Address: info.Address, Epoch: t.Epoch}, t.ConfirmedBy
 	}
