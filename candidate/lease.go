@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
@@ -43,6 +44,8 @@ type lease struct {
 	noteJournalContact func(responded bool)
 	// requestRejoin tells the candidate to join the group again.
 	requestRejoin func()
+	// isHolder is set while the last standing has a managed term, even if its work has stopped.
+	isHolder atomic.Bool
 
 	mu            sync.Mutex      // guards the fields down to noSuccessor
 	heartbeat     alive.Heartbeat // the heartbeat that the next renewal sends

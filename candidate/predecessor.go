@@ -28,6 +28,7 @@ type sharedTrace struct {
 	terms     int
 	erase     func()
 	hasWarned bool
+	stop      witness.Stop
 }
 
 // holdTrace keeps the trace until done is called.
@@ -36,6 +37,7 @@ func (c *candidate) holdTrace() (done func()) {
 		return func() {}
 	}
 	t := &c.trace
+	stopped := t.stop.Work()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.terms++; t.terms == 1 {
@@ -45,13 +47,31 @@ func (c *candidate) holdTrace() (done func()) {
 			c.logger.Info("a restart after a crash will have to wait for the lease", "error", err)
 		}
 	}
-	return sync.OnceFunc(func() {
+	return func() {
+		defer stopped()
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.terms--; t.terms == 0 {
 			t.erase()
 		}
-	})
+	}
+}
+
+// noteStop keeps a release or a leave for the next process, and reports whether the event is one.
+func (c *candidate) noteStop(e *journal.Event) bool {
+	report := &witness.Proof{At: e.Time}
+	switch d := e.Data.(type) {
+	case *journal.Release:
+		report.Reason = d.Reason
+	case *journal.Leave:
+		report.Reason = d.Reason
+	default:
+		return false
+	}
+	if c.cfg.hasWitnesses {
+		c.trace.stop.Note(c.traceID(c.cfg.Incarnation), report)
+	}
+	return true
 }
 
 // watchPredecessors seeks proof against each earlier process for as long as it has terms. The standing

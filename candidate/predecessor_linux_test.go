@@ -8,22 +8,35 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/witness"
+	"github.com/leadership-journal/journald/journal"
 )
 
-// The trace's time would be that of the process, which runs on while it tries to release the term.
-func TestTraceEndsWithTheLease(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		sim := newSimulation(t, managedPolicy())
-		a := startService(t, sim, "a", func(c *Config, _ *Callbacks) { c.Incarnation = "" })
-		sim.waitFor(t, "a leads", isLedBy("a"))
-		trace := "candidate " + sim.incarnationOf("a")
-		_, exists := witness.CheckTrace(trace)
-		require.True(t, exists)
+func TestRestartReportsAStopDuringAnOutage(t *testing.T) {
+	for reason, outage := range map[string]time.Duration{"shutdown": 0, "lost": 81 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			p := managedPolicy()
+			p.Lease.Duration *= 8
+			sim := newSimulation(t, p)
+			witnessed := func(c *Config, _ *Callbacks) { c.Incarnation = "" }
+			a := startService(t, sim, "a", witnessed)
+			sim.waitFor(t, "a leads", isLedBy("a"))
+			a.client.disconnect()
+			advance(outage)
+			proof, _ := witness.CheckTrace("candidate " + sim.incarnationOf("a"))
+			require.Nil(t, proof, "it may lead again")
+			stopped := time.Now()
+			a.stop()
 
-		a.client.disconnect()
-		advance(12 * time.Second)
-		require.False(t, a.isLeading())
-		_, exists = witness.CheckTrace(trace)
-		require.False(t, exists)
-	})
+			a = startService(t, sim, "a", witnessed)
+			advance(time.Second)
+			require.True(t, a.isLeading())
+			release := sim.recordsOf(t, "release")[0].Event
+			require.Equal(t, reason, release.Data.(*journal.Release).Reason)
+			require.WithinDuration(t, stopped, release.Time, time.Second)
+
+			a.stop()
+			_, exists := witness.CheckTrace("candidate " + sim.incarnationOf("a"))
+			require.False(t, exists, "journald knows of this stop")
+		})
+	}
 }

@@ -14,6 +14,8 @@ const (
 	// minRetryWait and maxRetryWait bound the backoff between attempts.
 	minRetryWait = 50 * time.Millisecond
 	maxRetryWait = 2 * time.Second
+	// holderRetryWait is the bound for a managed leader, whose work waits for the journal.
+	holderRetryWait = 250 * time.Millisecond
 
 	// appendTimeout limits a single attempt to append events.
 	appendTimeout = 15 * time.Second
@@ -52,7 +54,11 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 	if err := c.admission.check(ctx); err != nil {
 		return nil, err
 	}
-	for wait := range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
+	longest := maxRetryWait
+	if c.lease.isHolder.Load() {
+		longest = holderRetryWait
+	}
+	for wait := range retry.Backoff(ctx, minRetryWait, longest) {
 		acks, err := c.appendOnce(ctx, pending())
 		switch {
 		case err == nil:
@@ -70,7 +76,14 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 	return nil, context.Cause(ctx)
 }
 
-func (c *candidate) appendOnce(ctx context.Context, events []journal.Event) ([]client.Ack, error) {
+func (c *candidate) appendOnce(ctx context.Context, events []journal.Event) (_ []client.Ack, err error) {
+	if len(events) == 1 && c.noteStop(&events[0]) {
+		defer func() {
+			if err == nil {
+				c.trace.stop.Erase()
+			}
+		}()
+	}
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
 	if len(events) == 1 && events[0].Component != wholeGroup {

@@ -219,8 +219,8 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 // The caller must hold l.mu.
 func (l *lease) retryInterval() time.Duration {
 	longest := time.Second
-	if len(l.terms) > 0 {
-		longest /= 4
+	if len(l.terms) > 0 || l.isHolder.Load() {
+		longest = holderRetryWait
 	}
 	return max(min(l.renewInterval/4, longest), minRenewInterval)
 }

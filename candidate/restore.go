@@ -2,6 +2,7 @@ package candidate
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/leadership-journal/journald/client"
 )
@@ -16,6 +17,9 @@ import (
 func (c *candidate) forgetJournal(cause error) {
 	c.logger.Warn("the journal was restored from a backup or lost; the candidate joins again",
 		"error", cause)
+	if s := &c.journalState; c.cfg.isManaged() && s.Joined && len(s.Terms) < len(c.cfg.Components) {
+		c.lostLease = time.Duration(s.Policy.Lease.Duration)
+	}
 	c.journalState = client.Standing{}
 	c.joinSequence = 0
 	c.lease.endAllEpochs()
@@ -35,6 +39,25 @@ func (c *candidate) forgetJournal(cause error) {
 
 	c.rejoinNeeded = true
 	c.rejoinIfIdle()
+}
+
+// awaitLostLeader keeps a standby out of a journal that has lost its data, for
+// one lease. That journal would elect it beside a leader that it does not know.
+// One that knows the candidate was restored, and the restore has waited.
+func (c *candidate) awaitLostLeader(s *client.Standing) {
+	switch {
+	case c.lostLease == 0 || c.endLostLease != nil:
+	case s.Incarnation != "":
+		c.lostLease = 0
+	default:
+		c.logger.Warn("the journal does not know the candidate, which waits for the former leader's lease", "lease", c.lostLease)
+		c.endLostLease = time.AfterFunc(c.lostLease, func() {
+			c.postToLoop(func(c *candidate) {
+				c.lostLease, c.endLostLease = 0, nil
+				c.rejoinIfIdle()
+			})
+		})
+	}
 }
 
 // endAllEpochs keeps every term from acquiring the lease, except those that are

@@ -89,6 +89,10 @@ type candidate struct {
 	electionMismatch bool
 	// staysOut is set while it must not join for that reason.
 	staysOut bool
+	// lostLease is the lease under which another candidate may work for a journal
+	// that is gone. Until endLostLease has run, the candidate does not join.
+	lostLease    time.Duration
+	endLostLease *time.Timer
 	// initialOnFitStarted is set once the OnFit calls that follow the first
 	// join have been scheduled.
 	initialOnFitStarted bool
@@ -145,6 +149,7 @@ func (c *candidate) noteJournalContact(responded bool) {
 // run starts the background tasks, runs the event loop until ctx ends or a task
 // fails, and then shuts the candidate down.
 func (c *candidate) run(ctx context.Context) error {
+	defer c.trace.stop.Close()
 	c.startTask(func() error { return c.lease.renewLoop(c.ctx, c.allWorkDone) })
 	c.startTask(c.followJournalState)
 	c.tasks.Go(func() { c.health.run(c.ctx) })
@@ -295,7 +300,7 @@ func (c *candidate) finishTerm(t *termRun, cause error, released bool) {
 // does not depend on the journal, and its heartbeats count only after a join.
 func (c *candidate) rejoinIfIdle() {
 	isWorking := func(t *termRun) bool { return c.cfg.Elector == nil && !c.lease.isTermWaiting(t.term) }
-	mayJoin := !c.joinInProgress && !c.stopping && !c.staysOut
+	mayJoin := !c.joinInProgress && !c.stopping && !c.staysOut && c.lostLease == 0
 	if c.rejoinNeeded && mayJoin && !slices.ContainsFunc(c.activeTerms(), isWorking) {
 		c.join()
 	}

@@ -50,7 +50,9 @@ func (c *candidate) applyJournalState(s client.Standing) {
 		return
 	}
 
+	c.awaitLostLeader(&s)
 	c.lease.setPolicy(&s.Policy)
+	c.lease.isHolder.Store(c.cfg.isManaged() && len(s.Terms) > 0)
 	c.lease.setSuccessors(s.Terms)
 	c.holdDown.setJournalState(&s)
 

@@ -96,8 +96,8 @@ func (c *candidate) newTermRun(ctx context.Context, component, session string, e
 // for the lease, runs the work, and releases the term.
 func (t *termRun) runManaged() {
 	dropTrace := t.candidate.holdTrace()
-	defer dropTrace()
 	err := t.confirmAndWork()
+	dropTrace()
 	leaseLost := t.candidate.lease.removeTerm(t.term)
 
 	// Read the cause before canceling: nil means that the work has returned by
@@ -105,9 +105,6 @@ func (t *termRun) runManaged() {
 	cause := context.Cause(t.term.ctx)
 	t.stopWork(nil)
 	close(t.workDone)
-	if errors.Is(cause, ErrLeaseLost) {
-		dropTrace() // the release may take long, and a witness would date the stop by a crash in that time
-	}
 
 	// At shutdown, the candidate's leave event closes its terms. It knows of no earlier failure.
 	released := (cause != nil || err == nil) && t.candidate.leavesAtOnce()

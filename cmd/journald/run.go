@@ -54,6 +54,7 @@ type runCommand struct {
 	end         context.CancelCauseFunc
 	cause       func() error // of the end, or nil
 	turn        turn
+	stopTrace   witness.Stop
 	jobOutcome  atomic.Pointer[errtext.Outcome]
 	holding     atomic.Pointer[holding]
 	predecessor atomic.Pointer[witness.Holding] // in the Lease

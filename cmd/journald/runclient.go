@@ -46,7 +46,7 @@ func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]clie
 	for i := range events {
 		c.run.amend(events[i].Data)
 	}
-	acks, err := c.Client.Append(ctx, events...)
+	acks, err := c.appendWitnessed(ctx, events)
 	if join, i := findEvent[*journal.Join](events); join != nil && err == nil && acks[i].Verdict == view.Applied {
 		c.markJoined()
 	}

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/google/uuid"
@@ -29,10 +31,12 @@ type will struct {
 	Lease, Kubeconfig string
 	LeaseDuration     time.Duration
 	Holding           witness.Holding
+
+	Patience time.Duration // for which the guard outlasts an outage of journald
 }
 
-// willWithin limits the attempts of a witness. After that the lease decides.
-const willWithin = 10 * time.Second
+// willWithin limits the attempts of a witness. maxPatience limits its wait for journald's return.
+const willWithin, maxPatience = 10 * time.Second, 10 * time.Minute
 
 func (o *runCommand) newWill() will {
 	return will{
@@ -50,6 +54,10 @@ func (w *will) traceID() string {
 
 // runWitnessed runs the command so that its guard or a restart can prove the end of the term.
 func (o *runCommand) runWitnessed(term context.Context, j *job.Job, w *will) (exit job.Exit, err error) {
+	defer o.stopTrace.Work()()
+	if _, lease := j.Lease(); w.Lease == "" {
+		w.Patience = min(lease, maxPatience)
+	}
 	if j.Will, err = json.Marshal(w); err != nil {
 		return exit, err
 	}
@@ -63,6 +71,25 @@ func (o *runCommand) runWitnessed(term context.Context, j *job.Job, w *will) (ex
 		time.Sleep(o.lockDelay) // the command has crashed
 	}
 	return exit, err
+}
+
+// appendWitnessed keeps the report of a command's end for a restart, until journald has acknowledged it.
+func (c *runClient) appendWitnessed(ctx context.Context, events []journal.Event) ([]client.Ack, error) {
+	var report *witness.Proof
+	if d, i := findEvent[*journal.Release](events); d != nil {
+		report = &witness.Proof{Reason: d.Reason, At: events[i].Time}
+	} else if d, i := findEvent[*journal.Leave](events); d != nil {
+		report = &witness.Proof{Reason: d.Reason, At: events[i].Time}
+	}
+	if report == nil || c.run.lease != "" || len(c.run.command) == 0 {
+		return c.Client.Append(ctx, events...)
+	}
+	c.run.stopTrace.Note((&will{Incarnation: c.incarnation}).traceID(), report)
+	acks, err := c.Client.Append(ctx, events...)
+	if err == nil {
+		c.run.stopTrace.Erase()
+	}
+	return acks, err
 }
 
 // container returns "" for a sidecar, whose end says nothing about the work.
@@ -82,14 +109,37 @@ func runGuard(args []string) error {
 		return err
 	}
 	var w will
+	proof := witness.ByGuard()
 	if err = json.Unmarshal(text, &w); err == nil {
-		err = w.execute(witness.ByGuard())
+		err = w.execute(proof)
+	}
+	if err != nil && w.Patience > willWithin && !client.IsPermanent(err) {
+		err = w.reportAfterOutage(proof)
 	}
 	if err != nil {
 		return fmt.Errorf("run was killed and its command has ended, but the successor may have to wait for the lease: %w", err)
 	}
 	witness.EraseTrace(w.traceID())
 	return nil
+}
+
+// reportAfterOutage waits for journald, which would count a whole new lease from its return.
+func (w *will) reportAfterOutage(proof *witness.Proof) error {
+	guardLogger().Warn("run was killed and its command has ended; its guard waits for journald to report that", "within", w.Patience)
+	_, _ = os.Stdout.Close(), os.Stderr.Close() // a supervisor may wait for the end of the output
+	signal.Reset(os.Interrupt, syscall.SIGTERM) // the trace stays for a restart
+
+	ctx, cancel := context.WithTimeout(context.Background(), w.Patience-willWithin)
+	defer cancel()
+	connection, err := w.connect(ctx, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	s, err := standingOf(ctx, connection, w.Candidate)
+	if slices.ContainsFunc(s.Terms, func(t client.Term) bool { return t.Session == w.Session }) {
+		err = w.report(ctx, connection, proof)
+	}
+	return errors.Join(err, connection.Close())
 }
 
 // execute does not let a Lease wait for journald.

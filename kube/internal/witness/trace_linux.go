@@ -33,6 +33,7 @@ type traceState struct {
 	Alive  time.Time `json:"alive"`
 	Family family    `json:"family"`
 	Mark   *mark     `json:"mark"`
+	Stop   *Proof    `json:"stop"` // the owner's own report that all its work has ended
 }
 
 func tracePath(id string) string { return tracePrefix + digest(id) }
@@ -57,6 +58,21 @@ func leaveTrace(id, marker string) (erase func(), err error) {
 		close(stop)
 		<-done
 	}), nil
+}
+
+// leaveStop returns nil if it fails, and then the lease decides.
+func leaveStop(id string, report *Proof) (erase, unlock func()) {
+	file, err := os.OpenFile(tracePath(id), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, nil
+	}
+	t := &trace{file: file, lock: -1, state: traceState{Alive: report.At, Stop: report}}
+	t.state.File, err = identify(file)
+	if err != nil || syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil || json.NewEncoder(file).Encode(t.state) != nil {
+		t.erase()
+		return nil, nil
+	}
+	return t.erase, func() { _ = file.Close() } // a tmpfs has nothing to flush
 }
 
 type trace struct {
@@ -146,6 +162,10 @@ func identify(file *os.File) (string, error) {
 // CheckTrace returns a proof if the owner of a trace has ended with all its descendants, and then erases the trace.
 func CheckTrace(id string) (proof *Proof, exists bool) {
 	state, exists := readUnlocked(id)
+	if state != nil && state.Stop != nil {
+		EraseTrace(id)
+		return state.Stop, true
+	}
 	if state == nil || !state.Family.isGone() || !state.Mark.isGone() {
 		return nil, exists
 	}

@@ -7,6 +7,8 @@ package witness
 // leaveTrace does nothing, since only Linux has traces.
 func leaveTrace(_, _ string) (erase func(), err error) { return func() {}, nil }
 
+func leaveStop(string, *Proof) (erase, unlock func()) { return nil, nil }
+
 // CheckTrace finds no trace.
 func CheckTrace(string) (proof *Proof, exists bool) { return nil, false }
 

@@ -90,3 +90,23 @@ func TestRestartNamesASurvivor(t *testing.T) {
 	_, daemon, _ := strings.Cut(a.String(), "daemon ")
 	require.Regexp(t, `pids=.*\b`+strings.Fields(daemon)[0]+`\b`, u.start("run shop/job --", job).says("pids=").String())
 }
+
+func TestEndOfALeaderDuringAnOutageCostsNoLease(t *testing.T) {
+	t.Parallel()
+	args := []string{"--data", t.TempDir(), "--listen", testenv.FreeAddresses(t, 1)[0]}
+	server := serve(t, endless, args...)
+	u := userOf(t, server)
+	const line = "run bank/job --grace 1s -- sh -c"
+	stopped := u.start(line, worker).says("works as")
+	killed, standby := u.pair("shop")
+	server.Kill()
+	killed.signal(syscall.SIGKILL)
+	stopped.signal(syscall.SIGTERM)
+	<-stopped.ended
+	killed.says("its guard waits for journald")
+
+	restarted := u.start(line, worker)
+	serve(t, endless, args...)
+	standby.says("works as")
+	restarted.says("works as")
+}

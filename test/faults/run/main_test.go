@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -79,8 +80,20 @@ func start(t *testing.T, command *exec.Cmd) *process {
 		if <-p.ended; t.Failed() {
 			t.Logf("%s said:\n%s", p.Args, p)
 		}
+		p.killDescendants()
 	})
 	return p
+}
+
+// killDescendants ends the processes that have inherited its log, such as a guard that waits for journald's return.
+func (p *process) killDescendants() {
+	links, _ := filepath.Glob("/proc/[0-9]*/fd/2") // the pattern is valid
+	for _, link := range links {
+		pid, err := strconv.Atoi(strings.Split(link, "/")[2])
+		if target, _ := os.Readlink(link); err == nil && target == p.log {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended
+		}
+	}
 }
 
 func (p *process) String() string {
