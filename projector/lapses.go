@@ -36,6 +36,12 @@ type lateStop struct {
 	proven           time.Time     // the last renewal, if this instance knows it
 	lasts            time.Duration // how long after that the holder may have worked
 	notedAt          time.Time
+	isTestified      bool // an operator has reported it, at any time after it
+}
+
+func isTestimony(r *journal.Record) bool {
+	d, ok := r.Event.Data.(*journal.Release)
+	return ok && r.Event.Role() == journal.RoleOperator && journal.IsFailure(d.Reason)
 }
 
 // noteLateStops looks at the terms that a record has released. The caller must hold p.mu.
@@ -53,6 +59,7 @@ func (p *Projector) noteLateStops(r *journal.Record, result view.Result) {
 		stop := lateStop{
 			group: g.Name, component: c.Name, epoch: t.Epoch, began: t.Since, stopped: t.StoppedAt(), notedAt: time.Now(),
 			proven: live.ProvenUntil(g, t), lasts: time.Duration(max(lease.Duration, g.LongestLease) + lease.RenewEvery),
+			isTestified: isTestimony(r),
 		}
 		if !live.HasLapsed(g, t) {
 			stop.lasts += observer.SaveInterval // the renewal may be known from another instance
@@ -69,7 +76,7 @@ func (p *Projector) mayHaveLapsed(stop *journal.Record, g *view.Group, t *view.T
 	switch d, isRelease := stop.Event.Data.(*journal.Release); {
 	case !feature.Accounts.In(p.core.View().Rules()), time.Since(stop.Time) > lease/2: // this instance is catching up
 		return false
-	case p.core.Liveness().HasLapsed(g, t):
+	case p.core.Liveness().HasLapsed(g, t), isTestimony(stop):
 		return true
 	case t.StoppedAt().Before(stop.Time): // the holder has dated its stop itself
 		return false
@@ -134,8 +141,12 @@ func (p *Projector) lapsesBefore(ctx context.Context, stops []lateStop) (events 
 	for _, s := range stops {
 		proven := cmp.Or(s.proven, saved.At)
 		until := slices.MaxFunc([]time.Time{proven, s.began}, time.Time.Compare).Add(s.lasts).UTC()
-		if s.stopped.After(until) && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
+		isLate := s.stopped.After(until) || (s.isTestified && s.stopped.After(proven))
+		if isLate && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
 			note := &journal.Watch{Sequence: s.epoch, Since: until.Add(-s.lasts), Until: until, Vacant: journal.EndLapsed}
+			if until.After(s.stopped) {
+				note.Until = s.stopped
+			}
 			events = append(events, p.lapseEvent(s.group, s.component, note))
 		}
 	}

@@ -143,3 +143,26 @@ func TestCampaignRefusesBadInput(t *testing.T) {
 	a.Unhealthy = strings.Repeat("a stack trace\n\x1b", 500)
 	require.Empty(t, a.ask().Warning, "no text of a failure is refused")
 }
+
+func TestOperatorMayReleaseOnlyAsAWitness(t *testing.T) {
+	rule := func(role access.Role, name string) access.Rule {
+		return access.Rule{Role: role, To: []string{"token:" + name}, Groups: []string{"shop"}}
+	}
+	control, tokens := newControl(t, rule("candidate", "a"), rule("operator", "alice"), rule("admin", "root"))
+	h := start(t, options{access: control})
+	h.campaigner("a", tokens["a"]).askUntil(true)
+	release := func(sender, reason string) int {
+		return h.campaigner("", tokens[sender]).send("/v1/events", map[string]string{
+			"kind": "release", "group": "shop", "component": "mailer", "session": "s", "source": "operator/alice", "reason": reason,
+		}).status
+	}
+	require.Equal(t, http.StatusForbidden, release("alice", "shutdown"))
+	require.Equal(t, http.StatusForbidden, release("alice", api.HostIsOff+"token:root: off"))
+	require.Equal(t, http.StatusForbidden, release("a", api.HostIsOff+"token:a: off"))
+	require.Equal(t, http.StatusConflict, release("alice", api.HostIsOff+"token:alice: off"), "she may, but there is no such term")
+
+	stored := h.do("POST", "/v1/events?wait=applied", "", `{"kind":"policy","group":"shop","actor":"root","reason":"r",
+		"policy":{"election":"managed","approvals":{"orders":["transfer"]}}}`, "Authorization", "Bearer "+tokens["root"])
+	require.Equal(t, http.StatusCreated, stored.status, stored.body)
+	require.Equal(t, http.StatusForbidden, release("alice", api.HostIsOff+"token:alice: off"))
+}

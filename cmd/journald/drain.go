@@ -24,6 +24,7 @@ import (
 type drainCommand struct {
 	operatorCommand // has the flags that all steps share
 	host            string
+	isOff           bool
 	pending         []api.PendingOrder
 	steps           []drainStep
 	failure         error // that of the first step which is not done
@@ -46,11 +47,15 @@ func newDrain(r *remote) *cobra.Command {
 		"Exclude a candidate in each group that has it, and transfer each component that it leads. The steps go to standard "+
 			"error, and --timeout limits each, beyond the time that the leader needs to stop. "+
 			"The exit code is 0 only if it leads nothing in the end. After an approval or "+
-			"a failure, repeat the command. `journald include` undoes the exclusion.",
+			"a failure, repeat the command. `journald include` undoes the exclusion.\n\n"+
+			"With --off you testify that the host is powered off, and its managed terms end without a wait for their lease. "+
+			"If it is only cut off, two leaders work at once.",
 		"  journald drain jm-2 --reason \"kernel update\" --dry-run\n"+
 			"  journald drain --host node-7 --reason \"kernel update\"\n"+
+			"  journald drain --host node-7 --off --reason \"powered off by IPMI\"\n"+
 			"  journald drain jm-2 --reason \"kernel update\" --group flink-prod --for 2h")
 	c.Flags().StringVar(&d.group, "group", "", "only in this group")
+	c.Flags().BoolVar(&d.isOff, "off", false, "the host is powered off: end its terms at once")
 	c.Flags().Lookup("id").Hidden = true
 	d.addUntilFlags(c)
 	c.ValidArgsFunction = cobra.NoFileCompletions
@@ -118,7 +123,9 @@ func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []
 			isChosen[k.Name] = k.Name == candidate || podname.Of(k.Name) == candidate || d.isOnHost(&k)
 			return !isChosen[k.Name]
 		})
-		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return !isChosen[c.Candidate] || c.Epoch == 0 })
+		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool {
+			return !isChosen[c.Candidate] || c.Epoch == 0 || (d.isOff && c.Released)
+		})
 		if len(g.Candidates)+len(g.Components) > 0 {
 			found = append(found, g)
 		}
@@ -149,6 +156,9 @@ func (d *drainCommand) drainGroup(ctx context.Context, g *api.GroupRow, candidat
 	}
 	if !areExcluded && !d.dryRun {
 		return context.Cause(ctx) // it could be elected again at once
+	}
+	if d.isOff {
+		return d.releaseAll(ctx, g)
 	}
 	if len(g.Components) >= manyMoves {
 		if g.Components, err = d.moveInWaves(ctx, g); err != nil {

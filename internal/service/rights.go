@@ -129,7 +129,7 @@ func (s *Service) authorizeEvents(
 	for i := range events {
 		e := &events[i]
 		verb := rightForEvent(e.Data)
-		if rules.Allow(id, verb, e.Group, e.Component) != nil {
+		if rules.Allow(id, verb, e.Group, e.Component) != nil || s.mayTestify(rules, id, e) {
 			if err := s.authorizeOrder(ctx, rules, id, e); err != nil {
 				return err
 			}

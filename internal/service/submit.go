@@ -50,6 +50,9 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	if err := s.checkOrdersHaveAnEffect(batch.Events); err != nil {
 		return nil, err
 	}
+	if err := s.checkTestimonies(ctx, batch.Events); err != nil {
+		return nil, err
+	}
 	warnings := s.lockWarnings(batch.Events)
 	acks, err := s.appendEvents(ctx, batch)
 	for i := range acks {
