@@ -479,3 +479,15 @@ func TestLeaseThatCannotOutlastAnElection(t *testing.T) {
 	require.Empty(t, warnings(external, "duration: 20s"))
 	require.Contains(t, warnings("nats: {cluster: {name: c, listen: 127.0.0.1:6222, routes: ['nats://b:6222']}}\n", ""), "nats.replicas: is 1")
 }
+
+func TestOmittedElection(t *testing.T) {
+	for text, want := range map[string]bool{
+		"groups: [{name: g, policy: {lease: {lockDelay: 15s}}}]":          true,
+		"groups: [{name: g, policy: {election: external}}]":               false,
+		"{groups: [{name: g}], defaults: {policy: {election: external}}}": false,
+	} {
+		e, err := load(t, text)
+		require.NoError(t, err)
+		require.Equal(t, want, e.Settings().Groups["g"].OmitsElection, text)
+	}
+}

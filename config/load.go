@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/lib/yamltext"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/projector"
 )
 
 // Sources are the inputs of [Load]: the places from which settings are read,
@@ -56,6 +57,17 @@ type Flag struct {
 type Effective struct {
 	Config
 	origins map[string]Origin
+}
+
+// Settings is like [Config.Settings], but knows which groups name no election.
+func (e *Effective) Settings() projector.Settings {
+	s := e.Config.Settings()
+	for i := range e.Groups {
+		g := s.Groups[e.Groups[i].Name]
+		g.OmitsElection = e.origin(fmt.Sprintf("groups[%d].policy.election", i)).Kind == FromDefault
+		s.Groups[e.Groups[i].Name] = g
+	}
+	return s
 }
 
 // Load builds the configuration and validates it. Flags override environment

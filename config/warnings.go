@@ -136,7 +136,8 @@ func (e *Effective) Warnings() Problems {
 
 		if e.origins[key+".policy.lease.lockDelay"].Kind != "" && g.Policy.Lease.LockDelay > 0 && g.Policy.Election != policy.Managed {
 			problems = append(problems, e.problem(key+".policy.lease.lockDelay",
-				"has no effect without election: managed; the candidates of a Lease take it from JOURNALD_LOCK_DELAY"))
+				"has no effect without election: managed, unless the group is managed already; "+
+					"the candidates of a Lease take it from JOURNALD_LOCK_DELAY"))
 		}
 
 		for j, t := range g.Targets {

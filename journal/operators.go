@@ -69,6 +69,10 @@ type Policy struct {
 	// Services. It is a digest of the configuration that stays without effect.
 	Overrides string `json:"overrides,omitzero"`
 
+	// Settles is set if the projector only states that no candidate uses a longer
+	// lease than this policy's any more. It is the sequence of the policy's record.
+	Settles uint64 `json:"settles,omitzero"`
+
 	Order
 	*Decision // set if the policy comes from the projector's configuration
 	unknownMembers

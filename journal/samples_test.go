@@ -208,8 +208,8 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		if f.Name == "LockDelay" {
 			continue // the golden file is older: see the scenario a-crash-waits-for-the-lock-delay
 		}
-		if f.Name == "Overrides" {
-			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy
+		if f.Name == "Overrides" || f.Name == "Settles" {
+			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy and rule ShorterLease
 		}
 		if at == "withdraw" && f.Name == "Decision" {
 			continue // the golden file is from a candidate

@@ -26,6 +26,10 @@ type Settings struct {
 type Group struct {
 	Policy  policy.Policy
 	Targets []journal.Target
+
+	// OmitsElection is set if Policy.Election is only the built-in default. A
+	// group that is managed then stays so.
+	OmitsElection bool
 }
 
 // Options configure a [Core].
@@ -167,6 +171,10 @@ type Core struct {
 	// way to the journal.
 	policyPending map[string]bool
 
+	// shorterLeases has the groups whose lease was shortened, with the time of
+	// their next check by this instance's own clock.
+	shorterLeases map[string]time.Duration
+
 	// Each backend object with outstanding work has a [writer].
 	writers         map[Object]*writer
 	writesInFlight  map[string]int                      // number of running writes, by target
@@ -220,6 +228,7 @@ func (c *Core) reset() {
 		storedBatches:       map[uint64]uint64{},
 		pendingDecisions:    map[string]bool{},
 		policyPending:       map[string]bool{},
+		shorterLeases:       map[string]time.Duration{},
 		needsPolicyCheck:    map[string]bool{},
 		groupBackoffUntil:   map[string]time.Time{},
 		lastAppliedDecision: map[string]uint64{},
@@ -327,6 +336,7 @@ func (c *Core) activate() {
 	c.schedulePolicyChecks()
 	for name, g := range c.view.Groups() {
 		c.view.RequeueGroup(name)
+		c.watchShorterLease(g)
 		c.verifyGroup(g, c.isCheckedAtTakeover)
 	}
 	c.leases.restart()
@@ -387,6 +397,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 			c.needsPolicyCheck[g.Name] = true // an operator may have left them out
 		}
 		c.verifyGroup(g, func(*view.Component) bool { return true })
+		c.watchShorterLease(g)
 		c.leases.recordApplied(r, result)
 		return
 	}
@@ -475,6 +486,7 @@ func (c *Core) Poll(now time.Time, at time.Duration) Work {
 
 	// Decisions depend on the leases, so update those first.
 	nextLease := c.leases.update(now, at)
+	c.settleLeases(now, at, &work)
 	if c.isNewsFirst {
 		c.isNewsFirst = !c.view.Sift(now, c.decidingLiveness(), siftPortion)
 		work.wakeAt(now)
@@ -564,6 +576,9 @@ func (c *Core) appendPolicies(now time.Time) {
 			},
 		}
 
+		if want.OmitsElection && staysManaged(c.view.Group(name), *data) {
+			data.Policy.Election = policy.Managed
+		}
 		if data = c.nextPolicy(name, data, configured); data == nil {
 			continue
 		}
@@ -578,6 +593,16 @@ func (c *Core) appendPolicies(now time.Time) {
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
 		c.queueBatch(pendingBatch{group: name, groupVersion: basis}, events)
 	}
+}
+
+// staysManaged decides on a configuration that names no election. One that the
+// journal has seen keeps its meaning, or it would undo an operator's policy.
+func staysManaged(g *view.Group, file journal.Policy) bool {
+	if g == nil || hasConfiguration(g.FromFile, &file) {
+		return false
+	}
+	file.Policy.Election = policy.Managed
+	return g.Policy.Election == policy.Managed || hasConfiguration(g.FromFile, &file)
 }
 
 // defaultPolicy returns the policy of a group that the configuration does not list.

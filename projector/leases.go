@@ -622,7 +622,7 @@ func (l *leaseTracker) checkExpiry(
 // duration returns the time that a holder may lead after a renewal. Normally
 // the policy sets it. If the holder has renewed under an older policy, its
 // lease may be longer. If no renewal was seen, the result is the longest lease
-// that the group ever had.
+// that may be in use.
 func (l *leaseTracker) duration(g *view.Group, lease *candidateLease) time.Duration {
 	current := time.Duration(g.Policy.Lease.Duration)
 	if !lease.ownsHeartbeatKey {

@@ -220,6 +220,8 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
 		switch previous := f.group.FromFile; {
 		case d.Decision.Projector != f.view.projectorEpoch:
 			return f.result(Void, "its projector is not the one that took over last")
+		case d.Settles != 0 && f.group.has(feature.ShorterLeases):
+			return f.settleLease(d)
 		case previous.Matches(d):
 			return f.result(Duplicate, "the configuration has said so before")
 		case previous != nil && d.Decision.Basis <= previous.Basis:
@@ -246,6 +248,18 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
 
 	f.allComponentsNeedEvaluation = true
 	return f.appliedResult()
+}
+
+// settleLease forgets the longer leases of earlier policies (rule ShorterLease).
+// The record has no basis, so released clients find it stale, and it must not
+// raise the version.
+func (f *recordApplier) settleLease(d *journal.Policy) judgement {
+	if d.Settles != f.group.Configured {
+		return f.result(Stale, "the policy has changed since")
+	}
+	f.group.LongestLease = f.group.Policy.Lease.Duration
+	f.allComponentsNeedEvaluation = true
+	return f.appliedWithoutVersionBump()
 }
 
 // Matches reports whether a policy record has the same content as this

@@ -43,8 +43,8 @@ type Group struct {
 	// LastLeave is the time of the last orderly leave in a group with balance.
 	LastLeave time.Time `json:"lastLeave,omitzero"`
 
-	// LongestLease is the longest lease.duration in any policy that the
-	// group ever had. A candidate may still use a lease of this duration.
+	// LongestLease is the longest lease.duration of the group's policies that a
+	// candidate may still use (rule ShorterLease).
 	LongestLease policy.Duration `json:"longestLease,omitzero"`
 
 	// FromFile is the group's entry in the configuration file, or nil.

@@ -155,6 +155,9 @@ func order(actor string, data journal.Data) string {
 	case *journal.Resume:
 		return actor + " resumed the group"
 	case *journal.Policy:
+		if d.Settles != 0 && d.Decision != nil {
+			return actor + " no longer waits for the former lease"
+		}
 		return actor + " set the policy"
 	case *journal.Reject:
 		return fmt.Sprintf("%s rejected the order of record %d", actor, d.Sequence)

@@ -432,7 +432,7 @@ func decisionKinds() []string {
 // addPolicy adds a change of the projector's configuration. It becomes an
 // operator's policy, because a scenario can't change its configuration.
 func (t *translator) addPolicy(r *journal.Record, d *journal.Policy) {
-	if result := t.apply(r); result.Verdict != view.Applied {
+	if result := t.apply(r); result.Verdict != view.Applied || d.Settles != 0 {
 		return
 	}
 	t.flushAndAdvanceClock(r.Time)

@@ -61,6 +61,7 @@ const (
 	FactualAlerts Feature = 7 // silence does not resolve YieldBlocked, NoLeader follows any revoke, and an unconfirmed term is downtime
 	SharedFaults  Feature = 7 // rule SharedFault
 	SteadyLeaders Feature = 7 // rules Resume and Doubt
+	ShorterLeases Feature = 7 // rule ShorterLease
 
 	ComparedTargets Feature = 7 // PublishedDrift covers unknown targets and foreign fences, and names the other writer
 )
