@@ -202,14 +202,14 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		}
 		if slices.Contains([]string{"Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
 			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Waited", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
-			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "alertRenewed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "alertRenewed", "alertSubject", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if f.Name == "LockDelay" {
 			continue // the golden file is older: see the scenario a-crash-waits-for-the-lock-delay
 		}
-		if f.Name == "Overrides" {
-			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy
+		if f.Name == "Overrides" || f.Name == "Settles" {
+			continue // the golden file is older: see the projector's TestServicesKeepAnOperatorsPolicy and rule ShorterLease
 		}
 		if at == "withdraw" && f.Name == "Decision" {
 			continue // the golden file is from a candidate

@@ -62,6 +62,12 @@ type lateStop struct {
 	proven           time.Time     // the last renewal, if this instance knows it
 	lasts            time.Duration // how long after that the holder may have worked
 	notedAt          time.Time
+	isTestified      bool // an operator has reported it, at any time after it
+}
+
+func isTestimony(r *journal.Record) bool {
+	d, ok := r.Event.Data.(*journal.Release)
+	return ok && r.Event.Role() == journal.RoleOperator && journal.IsFailure(d.Reason)
 }
 
 type lapseNote struct {
@@ -88,6 +94,7 @@ func (c *Core) noteLateStops(r *journal.Record, result view.Result, a arrival) {
 		stop := lateStop{
 			group: g.Name, component: component.Name, epoch: t.Epoch, began: t.Since, stopped: t.StoppedAt(), notedAt: a.at,
 			proven: live.ProvenUntil(g, t), lasts: time.Duration(max(lease.Duration, g.LongestLease) + lease.RenewEvery),
+			isTestified: isTestimony(r),
 		}
 		if !live.HasLapsed(g, t) {
 			stop.lasts += observer.SaveInterval // the renewal may be known from another instance
@@ -101,7 +108,7 @@ func (c *Core) noteLateStops(r *journal.Record, result view.Result, a arrival) {
 // mayHaveLapsed tells a holder without a lease from one whose renewals this instance has only missed.
 func (c *Core) mayHaveLapsed(stop *journal.Record, g *view.Group, t *view.Term) bool {
 	switch d, isRelease := stop.Event.Data.(*journal.Release); {
-	case c.Liveness().HasLapsed(g, t):
+	case c.Liveness().HasLapsed(g, t), isTestimony(stop):
 		return true
 	case t.StoppedAt().Before(stop.Time): // the holder has dated its stop itself
 		return false
@@ -184,7 +191,12 @@ func lapsesBefore(stops []lateStop, saved time.Time) (notes []lapseNote) {
 	for _, s := range stops {
 		proven := cmp.Or(s.proven, saved)
 		since := laterTime(proven, s.began).UTC()
-		if until := since.Add(s.lasts); s.stopped.After(until) && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
+		until := since.Add(s.lasts)
+		isLate := s.stopped.After(until)
+		if !isLate && s.isTestified && s.stopped.After(proven) {
+			until, isLate = s.stopped, true
+		}
+		if isLate && (!proven.IsZero() || s.stopped.Sub(s.began) < youngTerm) {
 			note := &journal.Watch{Sequence: s.epoch, Since: since, Until: until, Vacant: journal.EndLapsed}
 			notes = append(notes, lapseNote{s.group, s.component, note})
 		}

@@ -159,11 +159,21 @@ func (w dateWalk) handover(h *Handover) {
 		w.in("Failures.Last").time(&h.Failures.Last)
 	}
 	if h.Job != nil {
-		w.in("Job.Began").time(&h.Job.Began)
-		w.in("Job.Tick.At").time(&h.Job.Tick.At)
+		w.in("Job").job(h.Job)
 	}
 	if h.Drained != nil {
 		w.in("Drained.At").time(&h.Drained.At)
+	}
+}
+
+func (w dateWalk) job(j *jobState) {
+	w.in("Began").time(&j.Began)
+	w.in("Tick.At").time(&j.Tick.At)
+	if j.Missed != nil {
+		w.in("Missed.At").time(&j.Missed.At)
+	}
+	if j.Latest != nil {
+		w.in("Latest.Before").job(&j.Latest.Before)
 	}
 }
 

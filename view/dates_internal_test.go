@@ -2,6 +2,7 @@ package view
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,7 @@ func fillDates(key string, v reflect.Value, dates map[string]int64) {
 	case v.Type() == reflect.TypeFor[timestamp]():
 		dates[key] = at.Unix()
 		v.Set(reflect.ValueOf(timestampOf(at)))
+	case strings.HasSuffix(key, ".Before.Latest"): // the only recursive type
 	case kind == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		fillDates(key, v.Elem(), dates)

@@ -58,6 +58,7 @@ type runCommand struct {
 	ticked      time.Duration // the start of this process, by the boot clock
 	redatings   atomic.Int32  // see isMisdated
 	amended     sync.Map      // see isFirstAttempt
+	stopTrace   witness.Stop
 	jobOutcome  atomic.Pointer[errtext.Outcome]
 	holding     atomic.Pointer[holding]
 	predecessor atomic.Pointer[witness.Holding] // in the Lease
