@@ -31,6 +31,11 @@ final class Fitness {
     if (System.nanoTime() - excusedAt < excuse.toNanos()) {
       return "it could not become leader";
     }
+    return failedCheck();
+  }
+
+  /** Names a check that fails, with its reason. Null: none does. */
+  String failedCheck() {
     for (CheckRunner check : checks) {
       String failure = check.verdict().failure();
       if (failure != null) {

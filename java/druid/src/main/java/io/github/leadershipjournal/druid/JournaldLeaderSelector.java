@@ -282,6 +282,12 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
     node.log.alert(role + ": Druid's stopBeingLeader takes longer than " + seconds + " s", null);
   }
 
+  /** The node contends on, as with Druid 33, which does not even try to clean up. */
+  @Override
+  public void cleanupFailed(Throwable cause) {
+    node.log.warn(role + ": Druid could not stop all parts of its failed start", cause);
+  }
+
   /** Ends the process, as Druid 37 does. Druid 33 lives on, and never contends again. */
   @Override
   public void stopFailed(Throwable cause) {

@@ -35,6 +35,7 @@ final class Latch {
   private final CuratorFramework curator;
   private final String path;
   private final String marks;
+  private final String slowStart;
   private final String self;
   private final byte[] name;
   private final Runnable changed;
@@ -126,6 +127,7 @@ final class Latch {
     this.curator = curator;
     this.path = path;
     this.marks = path + ".fit";
+    this.slowStart = path + ".slow";
     this.self = self;
     this.name = name.getBytes(StandardCharsets.UTF_8);
     this.changed = changed;
@@ -297,6 +299,22 @@ final class Latch {
   void abandonMark() throws Exception {
     if (curator.getState() == CuratorFrameworkState.STARTED) { // else it ends with the session
       curator.delete().guaranteed().inBackground().forPath(markOf(self));
+    }
+  }
+
+  /** Tells all nodes that a start was given up for its length. */
+  void noteSlowStart() throws Exception {
+    curator.create().withMode(CreateMode.EPHEMERAL).inBackground().forPath(slowStart, name);
+  }
+
+  /** Whether a start was given up for its length, and none has succeeded since. */
+  boolean hasSlowStart() throws Exception {
+    return curator.getZookeeperClient().getZooKeeper().exists(slowStart, false) != null;
+  }
+
+  void forgetSlowStart() throws Exception {
+    if (hasSlowStart()) {
+      delete(curator.getZookeeperClient().getZooKeeper(), slowStart);
     }
   }
 

@@ -67,6 +67,9 @@ final class Place implements DruidLeaderSelector.Listener {
 
     /** Druid's stopBeingLeader threw, so some of the work may go on. */
     void stopFailed(Throwable cause);
+
+    /** It threw after a failed start, as a Coordinator's does for a part that never began. */
+    void cleanupFailed(Throwable cause);
   }
 
   private final DruidLeaderSelector selector; // Druid's own, for this place only
@@ -176,12 +179,12 @@ final class Place implements DruidLeaderSelector.Listener {
 
   private synchronized boolean began(Throwable thrown) {
     starter = null;
+    failure = thrown;
     notifyAll();
     if (state != State.STARTING) {
       Thread.interrupted(); // it was meant for becomeLeader
       return false;
     }
-    failure = thrown;
     state = thrown == null ? State.LEADING : State.FAILED;
     if (thrown == null) {
       terms.leads(session); // under the lock, or the end of the term could overtake it
@@ -286,7 +289,11 @@ final class Place implements DruidLeaderSelector.Listener {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Throwable e) {
-      terms.stopFailed(e);
+      if (failure() == null) {
+        terms.stopFailed(e);
+      } else {
+        terms.cleanupFailed(e);
+      }
     }
   }
 

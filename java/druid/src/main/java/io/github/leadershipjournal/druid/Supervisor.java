@@ -29,7 +29,7 @@ import org.apache.zookeeper.KeeperException;
 final class Supervisor {
   private static final Duration LOOK = Duration.ofSeconds(1);
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-  private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
+  private static final Duration LONGEST_RETRY = Duration.ofSeconds(3); // Druid's own: 1 to 5 s
   private static final int MAX_FAILED_LOOKS = 5;
 
   /** How long a leader waits for those between it and its successor to leave. */
@@ -65,6 +65,7 @@ final class Supervisor {
   private Long readySince; // when the leader began to wait for room; null: it does not
   private Long unawareSince; // since when it leads without ZooKeeper; null: it does not
   private String told; // what the last alert said of the node; null: it is fit
+  private String started = ""; // the newest session whose start has succeeded
   private int failedLooks;
 
   Supervisor(
@@ -215,8 +216,10 @@ final class Supervisor {
   private void decide(Latch.View view, boolean remains, String problem, String stayOut)
       throws Exception {
     Place.State state = place.state();
-    if (state == Place.State.LEADING) {
+    if (state == Place.State.LEADING && !started.equals(place.session())) {
       retries.succeeded();
+      latch.forgetSlowStart();
+      started = place.session();
     }
     if (view.own().isPresent() || state == Place.State.STOPPING) {
       presentAt = System.nanoTime();
@@ -315,9 +318,18 @@ final class Supervisor {
    * Says why an unfit leader stays. Null: it gives way. The limit on moves is
    * for checks that flap, so it spares a node that won for lack of a fit one.
    */
-  private String obstacle(Latch.View view) {
+  private String obstacle(Latch.View view) throws Exception {
     if (!hasSuccessor(view)) {
       return "no fit node stands behind it";
+    }
+    // A database that all nodes share delays each start, so only one is given up.
+    if (fitness.failedCheck() == null) {
+      if (!fitness.isTooSlow(place.starting())) {
+        return "this start may succeed";
+      }
+      if (latch.hasSlowStart()) {
+        return "the start before this one was too slow as well";
+      }
     }
     boolean flaps = wonFit && !moves.left(System.nanoTime());
     return flaps ? "it has given way too often within an hour" : null;
@@ -339,8 +351,9 @@ final class Supervisor {
     return false;
   }
 
-  private void giveWay(String problem) throws InterruptedException {
+  private void giveWay(String problem) throws Exception {
     if (fitness.isTooSlow(place.starting())) {
+      latch.noteSlowStart();
       fitness.startFailed();
     }
     if (wonFit) {

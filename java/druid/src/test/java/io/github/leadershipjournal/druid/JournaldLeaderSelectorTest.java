@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -264,6 +265,46 @@ class JournaldLeaderSelectorTest {
     Node b = new Node("b");
     b.leads();
     assertFalse(a.selector.isLeader());
+  }
+
+  @Test
+  void whereAllStartsAreSlowOnlyTheFirstIsGivenUp() throws Exception {
+    Change timeout = config -> config.becomeLeaderTimeout = Duration.millis(100);
+    Node a = new Node("a", timeout, JournaldLeaderSelectorTest::hang);
+    await(a.selector::isLeader);
+    Semaphore database = new Semaphore(0);
+    Node b = new Node("b", timeout, database::acquireUninterruptibly);
+    await(b.selector::isLeader);
+    Node c = new Node("c");
+    awaitAlert("too slow as well");
+    database.release();
+    b.leads();
+    assertEquals(0, c.selector.localTerm());
+    b.awaitLook();
+    assertFalse(new Latch(b.zk, LATCH, "", "", () -> {}).hasSlowStart());
+  }
+
+  @Test
+  void aFailedStartThatCannotBeStoppedIsRepeatedAndGetsItsTime() throws Exception {
+    Semaphore database = new Semaphore(0);
+    AtomicBoolean tried = new AtomicBoolean();
+    Runnable start =
+        () -> {
+          database.acquireUninterruptibly();
+          if (!tried.getAndSet(true)) {
+            throw new IllegalStateException("no metadata");
+          }
+        };
+    Node a = new Node("a", config -> {}, start);
+    a.stopThrows = true;
+    database.release();
+    await(() -> a.selector.localTerm() == 2);
+    Node b = new Node("b");
+    awaitAlert("this start may succeed");
+    database.release();
+    a.leads();
+    assertEquals(1, a.exited.getCount());
+    assertEquals(0, b.selector.localTerm());
   }
 
   @Test

@@ -181,6 +181,11 @@ class PlaceTest {
     }
 
     @Override
+    public void cleanupFailed(Throwable cause) {
+      done.add("cleanup failed");
+    }
+
+    @Override
     public void stopFailed(Throwable cause) {
       done.add("stop failed");
     }
