@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
@@ -86,6 +89,14 @@ func (r *remote) serverOverride(c *cobra.Command) string {
 func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (err error) {
 	logger := r.newLogger(settings.Log, new(slog.LevelVar))
 	r.printAgentWelcome(ctx, logger, settings)
+
+	if os.Getpid() == 1 { // it inherits the children of checks and hooks
+		var reaper sync.WaitGroup
+		reaping, stop := context.WithCancel(ctx)
+		reaper.Go(func() { job.ReapOrphans(reaping) })
+		defer reaper.Wait()
+		defer stop()
+	}
 
 	// If an earlier agent was killed, its process may still be acting as the
 	// leader. Make it step down first, because connecting can take a long time.

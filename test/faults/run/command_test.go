@@ -92,6 +92,27 @@ func TestAsPID1(t *testing.T) {
 	t.Parallel()
 	run := userOf(t, serve(t, patient)).command("run shop/job --check", "sleep 0.1 >&- 2>&- & echo $! >orphan", "--check-every", "1h",
 		"--", "sh", "-c", `until test -s orphan && ! test -e /proc/$(cat orphan); do sleep 0.1; done; echo "1 is $(cat /proc/1/comm)"; `+trapper)
+	p := start(t, asPID1(t, run)).says("1 is journald").says("works")
+	p.signal(syscall.SIGTERM)
+	require.Equal(t, 15, p.exit())
+}
+
+// The first run of the check leaves an orphan, and the later ones fail once that is collected.
+func TestAgentAsPID1(t *testing.T) {
+	t.Parallel()
+	command := asPID1(t, userOf(t, serve(t, "{}")).command("agent --config agent.yaml"))
+	const check = `test -s orphan || { sleep 0.1 >&- 2>&- & echo $! >orphan; }; test -e /proc/$(cat orphan) || exit 42`
+	require.NoError(t, os.WriteFile(filepath.Join(command.Dir, "agent.yaml"), []byte(`{group: shop, components: [web], candidate: a,
+  address: "http://a", probe: {off: true}, hooks: {onYield: {command: ["true"]}},
+  checks: [{name: db, kind: exec, period: 3s, deadline: 3s, settings: {command: [sh, -c, '`+check+`']}}]}`), 0o600))
+	p := start(t, command).says("exit status 42")
+	p.signal(syscall.SIGTERM)
+	require.Zero(t, p.exit())
+}
+
+// asPID1 makes a command the first process of a container.
+func asPID1(t *testing.T, run *exec.Cmd) *exec.Cmd {
+	t.Helper()
 	command := exec.CommandContext(t.Context(), "sh", append([]string{"-c", `mount -t proc proc /proc && exec "$@"`, "sh"}, run.Args...)...)
 	command.Env, command.Dir = run.Env, t.TempDir()
 	command.SysProcAttr = &syscall.SysProcAttr{
@@ -99,9 +120,7 @@ func TestAsPID1(t *testing.T) {
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
 		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 	}
-	p := start(t, command).says("1 is journald").says("works")
-	p.signal(syscall.SIGTERM)
-	require.Equal(t, 15, p.exit())
+	return command
 }
 
 func TestTerminal(t *testing.T) {
