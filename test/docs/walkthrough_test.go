@@ -73,7 +73,7 @@ for child in z.get_children("/locks/jobs/beat"): t.delete("/locks/jobs/beat/" + 
 t.delete("/locks/jobs/beat"); assert all(r is True for r in t.commit())'`)
 	s.Await("journald get events jobs --kind confirm | grep -c applied", "4")
 	leads("py-1")
-	require.NotContains(t, s.Run("journald get events jobs"), "stale")
+	require.NotContains(t, s.Run("journald get events jobs --kind grant"), "stale") // a revoke may be overtaken
 
 	follow(s, "kill %1")
 	s.Await("grep -om1 refused py-1.err", "refused")
