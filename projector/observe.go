@@ -165,7 +165,8 @@ func (p *Projector) watch(ctx context.Context, group string, spec journal.Target
 	key := targetKey{group, spec.Name}
 	p.runningWatches.Store(key, &restart)
 	defer p.runningWatches.CompareAndDelete(key, &restart)
-	if err = target.Watch(ctx, report); ctx.Err() != nil {
+	err = target.Watch(ctx, report)
+	if ctx.Err() != nil {
 		return errWatchRestarted
 	}
 	return err
