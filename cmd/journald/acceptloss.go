@@ -12,7 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/node"
 )
 
-func (p *process) newAcceptLoss() *cobra.Command {
+func newAcceptLoss(p *process) *cobra.Command {
 	var file string
 	var startOver bool
 	c := &cobra.Command{
@@ -32,7 +32,7 @@ func (p *process) newAcceptLoss() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.acceptLoss(c.Context(), &effective.Archive, last, startOver)
+			return acceptLoss(c.Context(), p, &effective.Archive, last, startOver)
 		},
 	}
 	addConfigFlags(c, &file)
@@ -40,7 +40,7 @@ func (p *process) newAcceptLoss() *cobra.Command {
 	return c
 }
 
-func (p *process) acceptLoss(ctx context.Context, settings *config.Archive, last uint64, startOver bool) error {
+func acceptLoss(ctx context.Context, p *process, settings *config.Archive, last uint64, startOver bool) error {
 	if !settings.IsOn() {
 		return usageError(errors.New("the configuration has no archive.location; name that of the server with --config"))
 	}

@@ -63,7 +63,7 @@ func newAgent(r *remote) *cobra.Command {
 				}
 				return nil
 			}
-			err = r.runAgent(c.Context(), settings)
+			err = runAgent(c.Context(), r, settings)
 			return r.logFailure(c.Context(), settings.Log, err)
 		},
 	}
@@ -86,9 +86,9 @@ func (r *remote) serverOverride(c *cobra.Command) string {
 
 // runAgent connects to the journal and runs the agent until ctx ends or the
 // agent fails. The returned error carries the exit code.
-func (r *remote) runAgent(ctx context.Context, settings *agent.LoadedConfig) (err error) {
+func runAgent(ctx context.Context, r *remote, settings *agent.LoadedConfig) (err error) {
 	logger := r.newLogger(settings.Log, new(slog.LevelVar))
-	r.printAgentWelcome(ctx, logger, settings)
+	printAgentWelcome(ctx, r, logger, settings)
 
 	if os.Getpid() == 1 { // it inherits the children of checks and hooks
 		var reaper sync.WaitGroup
@@ -159,7 +159,7 @@ func candidateExit(ctx context.Context, err error) error {
 
 // printAgentWelcome prints the candidate and its journal. A log in JSON gets
 // them as a record.
-func (r *remote) printAgentWelcome(ctx context.Context, logger *slog.Logger, s *agent.LoadedConfig) {
+func printAgentWelcome(ctx context.Context, r *remote, logger *slog.Logger, s *agent.LoadedConfig) {
 	server := redact.Servers(s.Server)
 	if s.Log.Format == "json" {
 		logger.InfoContext(ctx, "starting",

@@ -150,7 +150,7 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*checkReport,
 	report, list := &checkReport{}, &findings.List{}
 	list.AddOwn(concerns...)
 
-	groups, err := (&getCommand{remote: k.remote}).groups(ctx, group)
+	groups, err := (&groupReader{remote: k.remote}).groups(ctx, group)
 	if err != nil && !slices.ContainsFunc(concerns, func(c api.Concern) bool { return c.Severity == api.Critical }) {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ type result struct {
 func call(ctx context.Context, stdin string, environ []string, args ...string) result {
 	var out, err bytes.Buffer
 	p := &process{in: strings.NewReader(stdin), out: &out, err: &err, environ: environ}
-	code := p.execute(ctx, args)
+	code := execute(ctx, p, args)
 	return result{code, out.String(), err.String()}
 }
 
@@ -66,7 +66,7 @@ func serveSealing(t *testing.T, within time.Duration, args ...string) *testServe
 	p := &process{in: strings.NewReader(""), out: io.Discard, err: writer, hangups: s.hangups, sealInterval: within}
 	args = append([]string{"serve", "--listen", "127.0.0.1:0", "--data", t.TempDir()}, args...) // a later --data overrides this one
 	go func() {
-		s.ended <- p.execute(ctx, args)
+		s.ended <- execute(ctx, p, args)
 		_ = writer.Close()
 	}()
 	listens := make(chan string, 1)
@@ -177,7 +177,6 @@ func TestPublishAndGet(t *testing.T) {
 	require.Contains(t, s.must("get", "events", "demo/web", "--from", "-1h"), "candidate=web-1 session=123")
 	require.Contains(t, s.must("describe", "demo/web"), "http://web-1:8080, session 123, candidate web-1")
 	require.Contains(t, s.must("describe", "demo/web", "-o", "yaml"), "phase: confirmed")
-	require.Equal(t, []string{"record 19", "records 2, 16"}, []string{recordText([]uint64{19}), recordText([]uint64{2, 16})})
 	require.Contains(t, s.must("history", "demo/web"), "open")
 
 	// All commands have the same names for the component and its state.
@@ -322,7 +321,7 @@ func TestInterrupted(t *testing.T) {
 	reader, writer := io.Pipe()
 	p := &process{in: strings.NewReader(""), out: writer, err: io.Discard, environ: s.environ}
 	ended := make(chan int, 1)
-	go func() { ended <- p.execute(ctx, []string{"get", "leaders", "-w", "-o", "jsonl"}) }()
+	go func() { ended <- execute(ctx, p, []string{"get", "leaders", "-w", "-o", "jsonl"}) }()
 	lines := bufio.NewReader(reader)
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=a")
@@ -388,7 +387,7 @@ func TestWatchedTable(t *testing.T) {
 	reader, writer := io.Pipe()
 	p := &process{in: strings.NewReader(""), out: writer, err: io.Discard, environ: s.environ}
 	go func() {
-		writer.CloseWithError(fmt.Errorf("exit code %d", p.execute(ctx, []string{"get", "leaders", "-w"})))
+		writer.CloseWithError(fmt.Errorf("exit code %d", execute(ctx, p, []string{"get", "leaders", "-w"})))
 	}()
 	lines := bufio.NewReader(reader)
 	header, err := lines.ReadString('\n')

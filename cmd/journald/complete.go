@@ -162,7 +162,7 @@ func (r *remote) candidateNames(
 func (r *remote) knownGroups(ctx context.Context, group string) []api.GroupRow {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
-	g := &getCommand{remote: r}
+	g := &groupReader{remote: r}
 	groups, err := g.groups(ctx, group)
 	if err != nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 // newConfig returns `journald config`. Its subcommands show and validate merge
 // the file, the environment and the flags just as `journald serve` does, so
 // that a configuration can be inspected without starting a server.
-func (p *process) newConfig() *cobra.Command {
+func newConfig(p *process) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "config",
 		Short: "Show, validate or create a configuration",
@@ -22,7 +22,7 @@ func (p *process) newConfig() *cobra.Command {
 		},
 	}
 
-	c.AddCommand(p.newConfigShow(), p.newConfigValidate(), &cobra.Command{
+	c.AddCommand(newConfigShow(p), newConfigValidate(p), &cobra.Command{
 		Use:   "example",
 		Short: "Print an example file with every key",
 		Args:  cobra.NoArgs,
@@ -34,7 +34,7 @@ func (p *process) newConfig() *cobra.Command {
 	return c
 }
 
-func (p *process) newConfigShow() *cobra.Command {
+func newConfigShow(p *process) *cobra.Command {
 	var file, format string
 	c := &cobra.Command{
 		Use:     "show [FILE]",
@@ -68,7 +68,7 @@ func configColumns() []column[config.Value] {
 	}
 }
 
-func (p *process) newConfigValidate() *cobra.Command {
+func newConfigValidate(p *process) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:     "validate [FILE]",

@@ -20,7 +20,7 @@ import (
 // demoTimeout ends a demo that hangs. Each takes a few seconds.
 const demoTimeout = 2 * time.Minute
 
-func (p *process) newDemo() *cobra.Command {
+func newDemo(p *process) *cobra.Command {
 	demos := map[string]func(context.Context, io.Writer) error{
 		"failover": demoFailover,
 		"druid":    demo.Druid,
@@ -43,17 +43,17 @@ func (p *process) newDemo() *cobra.Command {
 		ValidArgs: slices.Sorted(maps.Keys(demos)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return p.runDemo(c.Context(), demo.Walkthrough)
+				return runDemo(c.Context(), p, demo.Walkthrough)
 			}
-			return p.runDemo(c.Context(), demos[args[0]])
+			return runDemo(c.Context(), p, demos[args[0]])
 		},
 	}
-	c.AddCommand(p.newDemoWorker())
+	c.AddCommand(newDemoWorker(p))
 	return c
 }
 
 // runDemo runs a demo, and stops it when its output fails.
-func (p *process) runDemo(ctx context.Context, run func(context.Context, io.Writer) error) error {
+func runDemo(ctx context.Context, p *process, run func(context.Context, io.Writer) error) error {
 	// These would end the process before it removes the demo's directory.
 	ignored := make(chan os.Signal, 1)
 	signal.Notify(ignored, syscall.SIGPIPE, syscall.SIGHUP)
@@ -104,7 +104,7 @@ func demoFailover(ctx context.Context, out io.Writer) error {
 	return demo.Failover(ctx, out, []string{self, "demo", "worker"})
 }
 
-func (p *process) newDemoWorker() *cobra.Command {
+func newDemoWorker(p *process) *cobra.Command {
 	return &cobra.Command{
 		Use:     "worker SERVER NAME",
 		Short:   "Run one candidate of the failover demo",

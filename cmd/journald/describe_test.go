@@ -68,3 +68,7 @@ Target druid:    zk, observed only
 Target late:     zk, observed only, not read yet
 `, out.String())
 }
+
+func TestRecordText(t *testing.T) {
+	require.Equal(t, []string{"record 19", "records 2, 16"}, []string{recordText([]uint64{19}), recordText([]uint64{2, 16})})
+}

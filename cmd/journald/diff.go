@@ -54,7 +54,7 @@ func (d *diffCommand) run(ctx context.Context, name string) error {
 	}
 	out.noHeaders = d.noHeaders
 
-	rows, err := d.rows(ctx, name)
+	rows, err := d.diffRows(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -81,12 +81,12 @@ func (d *diffCommand) run(ctx context.Context, name string) error {
 	return d.printSummary(countByState, len(rows))
 }
 
-// rows returns the result for each component in each target.
-func (d *diffCommand) rows(ctx context.Context, name string) ([]api.DiffRow, error) {
+// diffRows returns the comparison with the view for each component in each target.
+func (r *remote) diffRows(ctx context.Context, name string) ([]api.DiffRow, error) {
 	group, component, _ := strings.Cut(name, "/")
 	// The server must give up on a slow backend before this request times out,
 	// so that the target is reported as unreadable.
-	serverTimeout := min(d.timeout*4/5, maxWait)
+	serverTimeout := min(r.timeout*4/5, maxWait)
 	query := url.Values{"timeout": {serverTimeout.String()}}
 	for key, value := range map[string]string{"group": group, "component": component} {
 		if value != "" {
@@ -97,7 +97,7 @@ func (d *diffCommand) rows(ctx context.Context, name string) ([]api.DiffRow, err
 	var all []api.DiffRow
 	for {
 		var page api.Diff
-		if err := d.get(ctx, "/v1/diff?"+query.Encode(), &page); err != nil {
+		if err := r.get(ctx, "/v1/diff?"+query.Encode(), &page); err != nil {
 			return nil, err
 		}
 		all = append(all, page.Rows...)

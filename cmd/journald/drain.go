@@ -114,7 +114,7 @@ func (d *drainCommand) printSteps(out *printer) error {
 
 // groupsOf returns the groups that have the candidate, or one on the host, with only those and the components that they lead.
 func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []api.GroupRow, err error) {
-	groups, err := (&getCommand{remote: d.remote}).groups(ctx, d.group)
+	groups, err := (&groupReader{remote: d.remote}).groups(ctx, d.group)
 	var names, hosts []string
 	for _, g := range groups {
 		isChosen := map[string]bool{cmp.Or(d.host, candidate): true} // a leader need not have joined

@@ -16,7 +16,7 @@ import (
 
 // drill implements `journald restore --drill`. It verifies a backup, and restores it
 // into a scratch directory.
-func (p *process) drill(ctx context.Context, settings *config.Effective, name string) (err error) {
+func drill(ctx context.Context, p *process, settings *config.Effective, name string) (err error) {
 	var last uint64
 	var lastAt time.Time
 	r := &backup.Restore{Announce: func(sequence uint64, at time.Time, _ time.Duration) { last, lastAt = sequence, at }}

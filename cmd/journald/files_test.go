@@ -82,7 +82,7 @@ func TestFaultsOfEventFiles(t *testing.T) {
 	for start, want := range map[string]string{"": "line 1 has more than 262144 bytes", "[1": "more than 16 MiB"} {
 		var stderr strings.Builder
 		p := &process{in: io.MultiReader(strings.NewReader(start), zeros{}), out: io.Discard, err: &stderr, environ: s.environ}
-		require.Equal(t, exitUsage, p.execute(t.Context(), []string{"publish", "-f", "-"}))
+		require.Equal(t, exitUsage, execute(t.Context(), p, []string{"publish", "-f", "-"}))
 		require.Contains(t, stderr.String(), want)
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func newForget(r *remote) *cobra.Command {
-	p := &publishCommand{remote: r, wait: "applied"}
+	p := &publisher{remote: r, wait: "applied"}
 	var actor, reason string
 	c := &cobra.Command{
 		Use:   "forget GROUP/COMPONENT",
@@ -25,7 +25,7 @@ func newForget(r *remote) *cobra.Command {
 				return err
 			}
 			return r.orderWithShortName(c.Context(), args[0], func(name string) error {
-				if err := p.checkForgettable(c.Context(), name); err != nil {
+				if err := checkForgettable(c.Context(), r, name); err != nil {
 					return err
 				}
 				return p.publishOne(c.Context(), []string{
@@ -42,12 +42,12 @@ func newForget(r *remote) *cobra.Command {
 }
 
 // checkForgettable refuses an unknown component, and one with a leader that works.
-func (r *remote) checkForgettable(ctx context.Context, name string) error {
+func checkForgettable(ctx context.Context, r *remote, name string) error {
 	group, component, err := parseComponent(name)
 	if err != nil {
 		return err
 	}
-	rows, err := (&getCommand{remote: r}).componentRows(ctx, group, component)
+	rows, err := (&groupReader{remote: r}).componentRows(ctx, group, component)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 // evenIfForgotten is withShortName for a question about the past. If journald has
 // forgotten the component, it asks about the moment before that.
-func (r *remote) evenIfForgotten(ctx context.Context, name string, at *whenFlag, run func(name string) error) error {
+func evenIfForgotten(ctx context.Context, r *remote, name string, at *whenFlag, run func(name string) error) error {
 	unknown := r.withShortName(ctx, name, run)
 	group, component, err := parseComponent(name)
 	if err != nil || at.text != "" || !isUnknownName(unknown) {

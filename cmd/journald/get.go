@@ -24,12 +24,10 @@ import (
 // --watch that method is called again after each new record. Events are
 // streamed instead; see [getCommand.printEvents].
 type getCommand struct {
-	*remote
+	groupReader
 	format    string
 	noHeaders bool
-	follow    bool // --watch
-	ended     bool // also list the elections that have ended
-	at        asOfFlag
+	follow    bool     // --watch
 	from      whenFlag // events and terms only
 	to        whenFlag // events only
 	kind      string   // events only
@@ -41,7 +39,7 @@ func resourceNames() []string {
 }
 
 func newGet(r *remote) *cobra.Command {
-	g := &getCommand{remote: r}
+	g := &getCommand{groupReader: groupReader{remote: r}}
 	c := &cobra.Command{
 		Use:                   "get RESOURCE [GROUP[/COMPONENT]]",
 		DisableFlagsInUseLine: true,
@@ -157,7 +155,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 
 // warnOfBlindObservers reports whether a list of leaders may lack elections. It is
 // silent if the status can't be had, as from an older server.
-func (g *getCommand) warnOfBlindObservers(ctx context.Context) (warned bool) {
+func (g *groupReader) warnOfBlindObservers(ctx context.Context) (warned bool) {
 	status, err := g.status(ctx)
 	if i := slices.IndexFunc(status.Concerns, func(c api.Concern) bool { return c.Name == "observers" }); err == nil && i >= 0 {
 		fmt.Fprintln(g.err, "Elections may be missing. "+printable(status.Concerns[i].Detail)+".")
@@ -186,14 +184,21 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 	return nil
 }
 
+// groupReader fetches groups with their components and candidates.
+type groupReader struct {
+	*remote
+	ended bool // also list the elections that have ended
+	at    asOfFlag
+}
+
 // groups returns all groups, or only the named one.
-func (g *getCommand) groups(ctx context.Context, name string) ([]api.GroupRow, error) {
+func (g *groupReader) groups(ctx context.Context, name string) ([]api.GroupRow, error) {
 	return g.readGroups(ctx, filterQuery(name, anyComponent, anyKind))
 }
 
 // readGroups fetches all pages of the groups that query selects. The server may
 // split a large group across consecutive pages, and its parts are merged here.
-func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
+func (g *groupReader) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
 	var all []api.GroupRow
 	group, component := query.Get("group"), query.Get("component")
 	query.Set("limit", "500")
@@ -233,7 +238,7 @@ func (g *getCommand) readGroups(ctx context.Context, query url.Values) ([]api.Gr
 
 // componentRows returns the components of a group, or only the named one. An
 // empty group means all groups.
-func (g *getCommand) componentRows(ctx context.Context, group, component string) ([]api.ComponentRow, error) {
+func (g *groupReader) componentRows(ctx context.Context, group, component string) ([]api.ComponentRow, error) {
 	groups, err := g.readGroups(ctx, filterQuery(group, component, anyKind))
 	if err != nil {
 		return nil, err

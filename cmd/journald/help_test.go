@@ -23,7 +23,7 @@ func everyCommand(c *cobra.Command, words []string, fn func(*cobra.Command, []st
 
 // Help fits into 80 columns, and each command with arguments has an example.
 func TestHelp(t *testing.T) {
-	root := (&process{}).newRoot(new(bool))
+	root := newRoot(&process{}, new(bool))
 	everyCommand(root, nil, func(c *cobra.Command, words []string) {
 		help := call(t.Context(), "", nil, append(words, "--help")...)
 		require.Zero(t, help.code, help.err)
@@ -39,7 +39,7 @@ func TestHelp(t *testing.T) {
 // The error for a missing argument names it, with an example.
 func TestMissingArguments(t *testing.T) {
 	named := 0
-	everyCommand((&process{}).newRoot(new(bool)), nil, func(c *cobra.Command, words []string) {
+	everyCommand(newRoot(&process{}, new(bool)), nil, func(c *cobra.Command, words []string) {
 		if !c.HasParent() || c.Name() == "publish" || c.Args == nil || c.Args(c, nil) == nil {
 			return
 		}

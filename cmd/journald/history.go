@@ -21,7 +21,7 @@ import (
 // with a single component. A term is the period in which one candidate leads,
 // from its grant to its revoke or the next grant.
 func newHistory(r *remote) *cobra.Command {
-	g := &getCommand{remote: r}
+	g := &getCommand{groupReader: groupReader{remote: r}}
 	c := &cobra.Command{
 		Use:   "history GROUP/COMPONENT",
 		Short: "List the terms of a component, newest first",
@@ -38,7 +38,7 @@ func newHistory(r *remote) *cobra.Command {
 			}
 			return g.run(c.Context(), "terms", name)
 		}
-		return from.answer(c.Context(), &g.at, func() error { return r.evenIfForgotten(c.Context(), args[0], &g.at.whenFlag, run) })
+		return from.answer(c.Context(), &g.at, func() error { return evenIfForgotten(c.Context(), r, args[0], &g.at.whenFlag, run) })
 	}
 
 	c.Flags().SetNormalizeFunc(sinceAndUntil)
@@ -96,7 +96,7 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*l
 		return t.About + "@" + epochText(t.Epoch)
 	})
 	if g.format != "wide" {
-		l.shortenHolders(l.column("HOLDER"))
+		shortenHolders(l, columnIndex(l, "HOLDER"))
 	}
 	l.emptyText = "The journal has no terms. " +
 		"`journald get events --kind watch` lists the leaders that targets showed."

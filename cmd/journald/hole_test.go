@@ -54,7 +54,7 @@ func TestServeWithFlippedBit(t *testing.T) {
 
 	var out bytes.Buffer
 	p := &process{in: strings.NewReader(""), out: &out, err: &out}
-	code := p.execute(t.Context(), []string{"serve", "--listen", "127.0.0.1:0", "--data", data})
+	code := execute(t.Context(), p, []string{"serve", "--listen", "127.0.0.1:0", "--data", data})
 	require.Equal(t, exitUnreachable, code, out.String())
 	require.Regexp(t, `JournalHole: the journal has a hole: (\d+) to (\d+) are missing, the newest is \d+; don't go on from here`, out.String())
 	require.Contains(t, out.String(), "Restore a backup only if")

@@ -22,7 +22,7 @@ import (
 // newImport returns `journald import`, which restores an export into an empty
 // journal. It opens the journal's storage directly, so no server may be
 // running. An interrupted import continues when the same command is run again.
-func (p *process) newImport() *cobra.Command {
+func newImport(p *process) *cobra.Command {
 	var file string
 	foreign := &foreignImport{}
 	c := &cobra.Command{
@@ -71,7 +71,7 @@ func (p *process) newImport() *cobra.Command {
 				return foreign.store(c.Context(), p, effective, args,
 					foreign.resumeCommand(resumeCommand))
 			}
-			return p.importFile(c.Context(), effective, args[0], resumeCommand)
+			return importFile(c.Context(), p, effective, args[0], resumeCommand)
 		},
 	}
 
@@ -82,8 +82,8 @@ func (p *process) newImport() *cobra.Command {
 
 // importFile stores the records of an exported file in the configured journal.
 // resumeCommand is shown to the user after an interruption.
-func (p *process) importFile(
-	ctx context.Context, effective *config.Effective, file, resumeCommand string,
+func importFile(
+	ctx context.Context, p *process, effective *config.Effective, file, resumeCommand string,
 ) error {
 	if file == "-" {
 		return usageError(errors.New("import needs a file: it reads the file twice, " +

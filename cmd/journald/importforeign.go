@@ -79,7 +79,7 @@ func (f *foreignImport) read(p *process, files []string) (log *foreign.Log, err 
 	name := strings.Join(files, ", ")
 	var readers []io.Reader
 	for _, file := range files {
-		in, err := p.openLog(file)
+		in, err := openLog(p, file)
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +108,7 @@ func (f *foreignImport) read(p *process, files []string) (log *foreign.Log, err 
 }
 
 // openLog opens a file, or standard input for -.
-func (p *process) openLog(file string) (io.ReadCloser, error) {
+func openLog(p *process, file string) (io.ReadCloser, error) {
 	if file == "-" {
 		return io.NopCloser(p.in), nil
 	}

@@ -14,7 +14,7 @@ import (
 // newKeygen returns `journald auth keygen`. It writes the secret key to a new
 // file that only its owner can read, and never overwrites an existing one. Only
 // the public key is printed, so the output is safe to give to an auditor.
-func (p *process) newKeygen() *cobra.Command {
+func newKeygen(p *process) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "keygen IDENTITY",

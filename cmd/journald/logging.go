@@ -18,7 +18,7 @@ func (p *process) newLogger(l config.Log, level *slog.LevelVar) *slog.Logger {
 }
 
 // logFailure writes the error that ended a daemon to a log in JSON, and marks
-// it as reported. Otherwise [process.execute] would print it as plain text.
+// it as reported. Otherwise package main would print it as plain text.
 func (p *process) logFailure(ctx context.Context, l config.Log, err error) error {
 	if err == nil || l.Format != "json" || isInterruption(ctx, err) {
 		return err

@@ -24,13 +24,13 @@ func main() {
 		}
 		return
 	}
-	os.Exit(run())
+	os.Exit(runMain())
 }
 
-// run executes the command line and returns the exit code. The first SIGINT or
+// runMain executes the command line and returns the exit code. The first SIGINT or
 // SIGTERM cancels the command's context, so that it can shut down cleanly. A
 // second one kills the process.
-func run() int {
+func runMain() int {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 
@@ -64,7 +64,7 @@ func run() int {
 			return cancel
 		},
 	}
-	return p.execute(ctx, os.Args[1:])
+	return execute(ctx, p, os.Args[1:])
 }
 
 // The causes with which SIGINT and SIGTERM cancel the context. [exitCode] tells

@@ -35,12 +35,12 @@ func newMember(r *remote) *cobra.Command {
 		Example:           "  journald member remove journald-2",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeMember(r),
-		RunE:              func(c *cobra.Command, args []string) error { return r.removeMember(c.Context(), args[0]) },
+		RunE:              func(c *cobra.Command, args []string) error { return removeMember(c.Context(), r, args[0]) },
 	})
 	return c
 }
 
-func (r *remote) removeMember(ctx context.Context, name string) error {
+func removeMember(ctx context.Context, r *remote, name string) error {
 	if name == "" || name == "." || name == ".." {
 		return usageError(fmt.Errorf("%q is not the name of a member; `journald status` lists them", name))
 	}

@@ -13,7 +13,7 @@ import (
 const leadersWidth = 100
 
 // shortenHolders names the holders in a column by their pod or host.
-func (l *listing) shortenHolders(column int) {
+func shortenHolders(l *listing, column int) {
 	var names []string
 	for _, r := range l.rows {
 		names = append(names, r.cells[column])
@@ -33,18 +33,18 @@ func isLock(r leaderRow) bool {
 // missed least. A shortened component is still a name that commands accept.
 func narrowLeaders(l *listing) {
 	const readableHolder, shortestHolder = 24, 12
-	component, holder := l.column("COMPONENT"), l.column("HOLDER")
-	room := func(column int) int { return leadersWidth - l.width() + l.columnWidth(column) }
+	component, holder := columnIndex(l, "COMPONENT"), columnIndex(l, "HOLDER")
+	room := func(column int) int { return leadersWidth - tableWidth(l) + columnWidth(l, column) }
 	for _, shorten := range []func(){
-		func() { l.columns[l.column("ADDRESS")].wide = true },
-		func() { l.shortenCells(holder, 0, words.ShortID) },
-		func() { l.columns[l.column("EPOCH")].wide = true },
-		func() { l.elideCells(holder, max(room(holder), readableHolder)) },
-		func() { l.shortenNames(component, room(component), groupAndLastPart) },
-		func() { l.shortenNames(component, room(component), lastPart) },
-		func() { l.elideCells(holder, max(room(holder), shortestHolder)) },
+		func() { l.columns[columnIndex(l, "ADDRESS")].wide = true },
+		func() { shortenCells(l, holder, 0, words.ShortID) },
+		func() { l.columns[columnIndex(l, "EPOCH")].wide = true },
+		func() { elideCells(l, holder, max(room(holder), readableHolder)) },
+		func() { shortenNames(l, component, room(component), groupAndLastPart) },
+		func() { shortenNames(l, component, room(component), lastPart) },
+		func() { elideCells(l, holder, max(room(holder), shortestHolder)) },
 	} {
-		if l.width() <= leadersWidth {
+		if tableWidth(l) <= leadersWidth {
 			return
 		}
 		shorten()
@@ -58,11 +58,11 @@ func groupAndLastPart(name string) string {
 	return group + "/" + lastPart(name)
 }
 
-func (l *listing) column(header string) int {
+func columnIndex(l *listing, header string) int {
 	return slices.IndexFunc(l.columns, func(h heading) bool { return h.header == header })
 }
 
-func (l *listing) columnWidth(column int) int {
+func columnWidth(l *listing, column int) int {
 	width := len(l.columns[column].header)
 	for _, r := range l.rows {
 		width = max(width, utf8.RuneCountInString(r.cells[column]))
@@ -70,19 +70,19 @@ func (l *listing) columnWidth(column int) int {
 	return width
 }
 
-// width returns the width of the table without its wide columns.
-func (l *listing) width() int {
+// tableWidth returns the width of the table without its wide columns.
+func tableWidth(l *listing) int {
 	width := -columnGap
 	for i, c := range l.columns {
 		if !c.wide {
-			width += l.columnWidth(i) + columnGap
+			width += columnWidth(l, i) + columnGap
 		}
 	}
 	return width
 }
 
 // shortenCells changes the cells of a column that are wider than width.
-func (l *listing) shortenCells(column, width int, shorten func(string) string) {
+func shortenCells(l *listing, column, width int, shorten func(string) string) {
 	for _, r := range l.rows {
 		if utf8.RuneCountInString(r.cells[column]) > width {
 			r.cells[column] = shorten(r.cells[column])
@@ -92,8 +92,8 @@ func (l *listing) shortenCells(column, width int, shorten func(string) string) {
 
 // elideCells cuts the middle out of long cells, since the names of pods differ
 // at their end.
-func (l *listing) elideCells(column, width int) {
-	l.shortenCells(column, width, func(cell string) string {
+func elideCells(l *listing, column, width int) {
+	shortenCells(l, column, width, func(cell string) string {
 		runes, head := []rune(cell), (width-1)/2
 		return string(runes[:head]) + "…" + string(runes[len(runes)-(width-1-head):])
 	})
@@ -101,12 +101,12 @@ func (l *listing) elideCells(column, width int) {
 
 // shortenNames is shortenCells for the names of rows. It keeps those that would
 // then fit another row too.
-func (l *listing) shortenNames(column, width int, shorten func(string) string) {
+func shortenNames(l *listing, column, width int, shorten func(string) string) {
 	count := map[string]int{}
 	for _, r := range l.rows {
 		count[shorten(r.name)]++
 	}
-	l.shortenCells(column, width, func(name string) string {
+	shortenCells(l, column, width, func(name string) string {
 		if count[shorten(name)] == 1 {
 			return shorten(name)
 		}

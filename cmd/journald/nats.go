@@ -12,18 +12,18 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsgateway"
 )
 
-func (p *process) newNATS() *cobra.Command {
+func newNATS(p *process) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "nats",
 		Short: "Set up NATS servers of your own",
 		Args:  rejectUnknownCommand,
 		RunE:  showHelp,
 	}
-	c.AddCommand(p.newNATSPermissions())
+	c.AddCommand(newNATSPermissions(p))
 	return c
 }
 
-func (p *process) newNATSPermissions() *cobra.Command {
+func newNATSPermissions(p *process) *cobra.Command {
 	var file, account string
 	var onlyEntries bool
 	c := &cobra.Command{
@@ -40,7 +40,7 @@ func (p *process) newNATSPermissions() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.printNATSPermissions(&effective.Config, account, identities, onlyEntries)
+			return printNATSPermissions(p, &effective.Config, account, identities, onlyEntries)
 		},
 	}
 
@@ -54,7 +54,7 @@ func (p *process) newNATSPermissions() *cobra.Command {
 // server authenticates clients by itself, so journald's access rules have to be
 // translated into its configuration. account is the NATS account that holds the
 // journal. If identities is empty, they are taken from the rules.
-func (p *process) printNATSPermissions(c *config.Config, account string, identities []string, onlyEntries bool) error {
+func printNATSPermissions(p *process, c *config.Config, account string, identities []string, onlyEntries bool) error {
 	if len(c.Auth.Rules) == 0 {
 		return usageError(errors.New(
 			"the configuration has no auth.rules; name its file with --config"))
@@ -64,7 +64,7 @@ func (p *process) printNATSPermissions(c *config.Config, account string, identit
 			account))
 	}
 	if len(identities) == 0 {
-		identities = p.identitiesInRules(c)
+		identities = identitiesInRules(p, c)
 	}
 
 	slices.Sort(identities)
@@ -81,7 +81,7 @@ func (p *process) printNATSPermissions(c *config.Config, account string, identit
 // identitiesInRules returns the identities that the access rules name, possibly
 // with duplicates. Wildcards and OIDC groups can't be enumerated, so they are
 // skipped with a warning.
-func (p *process) identitiesInRules(c *config.Config) []string {
+func identitiesInRules(p *process, c *config.Config) []string {
 	var identities []string
 	for _, rule := range c.Auth.Rules {
 		for _, name := range rule.To {

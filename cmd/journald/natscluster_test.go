@@ -32,7 +32,7 @@ func TestNATSClusterWithTLS(t *testing.T) {
 		p := &process{out: io.Discard, err: n.log, environ: []string{"JOURNALD_NATS_CLUSTER_LISTEN=" + routes[i]}}
 		name, ended := fmt.Sprint("j", i), make(chan int)
 		go func() {
-			ended <- p.execute(ctx, []string{"serve", "--config", n.config, "--instance", name,
+			ended <- execute(ctx, p, []string{"serve", "--config", n.config, "--instance", name,
 				"--data", filepath.Join(n.dir, name), "--listen", "127.0.0.1:0", "--nats-listen", ports[i]})
 		}()
 		context.AfterFunc(t.Context(), func() { stop(errTerminated) })

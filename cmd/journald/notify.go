@@ -15,7 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/notify"
 )
 
-func (p *process) newNotify() *cobra.Command {
+func newNotify(p *process) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "notify",
 		Short: "Try a receiver of notifications",
@@ -24,11 +24,11 @@ func (p *process) newNotify() *cobra.Command {
 			return usageError(errors.New("a subcommand is missing: test"))
 		},
 	}
-	c.AddCommand(p.newNotifyTest())
+	c.AddCommand(newNotifyTest(p))
 	return c
 }
 
-func (p *process) newNotifyTest() *cobra.Command {
+func newNotifyTest(p *process) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "test RECEIVER",

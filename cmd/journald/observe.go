@@ -11,7 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 )
 
-func (p *process) newObserve() *cobra.Command {
+func newObserve(p *process) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "observe",
 		Short: "Prepare to observe the elections of other systems",
@@ -22,11 +22,11 @@ func (p *process) newObserve() *cobra.Command {
 			return usageError(errors.New("a subcommand is missing: rights"))
 		},
 	}
-	c.AddCommand(p.newObserveRights())
+	c.AddCommand(newObserveRights(p))
 	return c
 }
 
-func (p *process) newObserveRights() *cobra.Command {
+func newObserveRights(p *process) *cobra.Command {
 	var file, account string
 	c := &cobra.Command{
 		Use:   "rights",

@@ -24,6 +24,8 @@ import (
 type process struct {
 	archiveSettings config.Archive // the way to S3, if the command has a configuration
 
+	version, revision string // of the program
+
 	in       io.Reader
 	out, err io.Writer
 	environ  []string
@@ -39,11 +41,11 @@ type process struct {
 }
 
 // execute runs a command line, and returns its exit code.
-func (p *process) execute(ctx context.Context, args []string) int {
+func execute(ctx context.Context, p *process, args []string) int {
 	// Errors may quote URLs that contain passwords.
 	p.err = redact.Writer{W: p.err}
 	parsed := false
-	root := p.newRoot(&parsed)
+	root := newRoot(p, &parsed)
 	root.SetArgs(args)
 	called, err := root.ExecuteContextC(ctx)
 	if err != nil && !parsed {
@@ -88,7 +90,7 @@ func (p *process) env(name string) string {
 // newRoot builds the command tree. cobra returns usage errors and failures of a
 // command alike. To tell them apart, *parsed is set once the flags and
 // arguments have been accepted.
-func (p *process) newRoot(parsed *bool) *cobra.Command {
+func newRoot(p *process, parsed *bool) *cobra.Command {
 	remote := &remote{process: p}
 	root := &cobra.Command{
 		Use:   "journald",
@@ -133,7 +135,8 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 		},
 	}
 
-	root.Version, _ = versions() // enables --version
+	p.version, p.revision = versions()
+	root.Version = p.version // enables --version
 	root.SetVersionTemplate(versionLine())
 	root.SetIn(p.in)
 	root.SetOut(p.out)
@@ -141,7 +144,7 @@ func (p *process) newRoot(parsed *bool) *cobra.Command {
 	root.CompletionOptions.DisableDescriptions = true
 
 	addConnectionFlags(root, remote)
-	p.addSubcommands(root, remote)
+	addSubcommands(p, root, remote)
 	addCompletion(root)
 	explainArguments(root)
 	wrapHelp(root)
@@ -166,7 +169,7 @@ func addConnectionFlags(root *cobra.Command, remote *remote) {
 }
 
 // addSubcommands adds all commands, grouped into the sections of the help.
-func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
+func addSubcommands(p *process, root *cobra.Command, remote *remote) {
 	root.AddGroup(
 		&cobra.Group{ID: "run", Title: "Run:"},
 		&cobra.Group{ID: "query", Title: "Query and publish:"},
@@ -180,15 +183,13 @@ func (p *process) addSubcommands(root *cobra.Command, remote *remote) {
 		}
 	}
 
-	addCommands("run", p.newServe(), newRun(remote), newAgent(remote), p.newDemo(), p.newTest())
-	addCommands("query", newPublish(remote), newGet(remote), newDescribe(remote),
-		newHistory(remote), newWhy(remote), newDiff(remote), newCheck(remote), newStatus(remote), newWait(remote))
-	addCommands("audit", newReport(remote), newReplay(remote), newVerify(remote), newWhatif(remote),
-		newCheckpoint(remote), newProof(remote), newExport(remote), p.newImport(), p.newRestore(), p.newPromote(), p.newAcceptLoss())
-	addCommands("operate", newTransfer(remote), newDrain(remote), newExclude(remote), newInclude(remote),
-		newPause(remote), newResume(remote), newForget(remote), newApprove(remote), newReject(remote), newMember(remote))
-	addCommands("other", p.newConfig(), p.newObserve(), p.newToken(), newAuth(remote), p.newNATS(),
-		p.newNotify(), newMan(), p.newVersion())
+	addCommands("run", newRun(remote))
+	addCommands("run", startCommands(remote)...)
+	addCommands("query", queryCommands(remote)...)
+	addCommands("audit", auditCommands(remote)...)
+	addCommands("operate", operateCommands(remote)...)
+	addCommands("other", setupCommands(remote)...)
+	addCommands("other", newVersion(p))
 
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")

@@ -17,7 +17,7 @@ import (
 // promotionWait is the time in which a running instance has usually been promoted.
 const promotionWait = 5 * time.Second
 
-func (p *process) newPromote() *cobra.Command {
+func newPromote(p *process) *cobra.Command {
 	var file string
 	var force bool
 	c := &cobra.Command{
@@ -38,7 +38,7 @@ func (p *process) newPromote() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
-			return p.promote(c.Context(), &effective.Config, force)
+			return promote(c.Context(), p, &effective.Config, force)
 		},
 	}
 	addConfigFlags(c, &file)
@@ -46,7 +46,7 @@ func (p *process) newPromote() *cobra.Command {
 	return c
 }
 
-func (p *process) promote(ctx context.Context, c *config.Config, force bool) error {
+func promote(ctx context.Context, p *process, c *config.Config, force bool) error {
 	if dir, err := datadir.Read(c.Data); err != nil {
 		return usageError(err)
 	} else if !dir.HasJournal() {
@@ -54,7 +54,7 @@ func (p *process) promote(ctx context.Context, c *config.Config, force bool) err
 	}
 	last := datadir.ReadLastRun(c.Data)
 	if !force {
-		if err := p.checkPromotion(ctx, &c.Archive, last.Archive); err != nil {
+		if err := checkPromotion(ctx, p, &c.Archive, last.Archive); err != nil {
 			return err
 		}
 	}
@@ -81,7 +81,7 @@ func (p *process) promote(ctx context.Context, c *config.Config, force bool) err
 }
 
 // checkPromotion refuses to take the place of a journal that may be the true one.
-func (p *process) checkPromotion(ctx context.Context, archive *config.Archive, original string) error {
+func checkPromotion(ctx context.Context, p *process, archive *config.Archive, original string) error {
 	open, location := node.Opener(archive, p.env), backup.Absolute(archive.Location)
 	if m := open.FindLiving(ctx, original, location); m != nil {
 		return &exitError{code: exitConflict, err: fmt.Errorf("nothing was changed: %s, is alive at %s. "+

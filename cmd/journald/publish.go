@@ -32,8 +32,13 @@ const waitStored = "stored"
 // a term that has already ended. The server reports this as the event's
 // verdict, which determines the exit code.
 type publishCommand struct {
+	publisher
+	file string
+}
+
+// publisher submits events, and prints their verdicts.
+type publisher struct {
 	*remote
-	file   string
 	wait   string
 	id     string
 	source string
@@ -41,7 +46,7 @@ type publishCommand struct {
 }
 
 func newPublish(r *remote) *cobra.Command {
-	p := &publishCommand{remote: r}
+	p := &publishCommand{publisher: publisher{remote: r}}
 	c := &cobra.Command{
 		Use:                   "publish KIND GROUP[/COMPONENT] key=value ... | publish -f FILE",
 		DisableFlagsInUseLine: true,
@@ -106,7 +111,7 @@ func newPublish(r *remote) *cobra.Command {
 	return c
 }
 
-func (p *publishCommand) publishOne(ctx context.Context, args []string) error {
+func (p *publisher) publishOne(ctx context.Context, args []string) error {
 	event, err := p.shortForm(args[0], args[1], args[2:])
 	if err != nil {
 		return usageError(err)
@@ -133,7 +138,7 @@ func (p *publishCommand) publishOne(ctx context.Context, args []string) error {
 
 // shortForm builds an event from the arguments. The short form is a flat JSON
 // object, which the server expands into a CloudEvent.
-func (p *publishCommand) shortForm(kind, name string, pairs []string) (map[string]any, error) {
+func (p *publisher) shortForm(kind, name string, pairs []string) (map[string]any, error) {
 	group, component, _ := strings.Cut(name, "/")
 	event := map[string]any{"kind": kind, "group": group}
 	if component != "" {
@@ -165,7 +170,7 @@ func (p *publishCommand) shortForm(kind, name string, pairs []string) (map[strin
 // addDefaults fills in the members that are tedious to give by hand. A counter
 // that must increase from event to event defaults to the current time in
 // milliseconds, and the actor defaults to the current user.
-func (p *publishCommand) addDefaults(kind string, event map[string]any) {
+func (p *publisher) addDefaults(kind string, event map[string]any) {
 	counters := map[string]string{"confirm": "attempt", "health": "run"}
 	if name := counters[kind]; name != "" && event[name] == nil {
 		event[name] = time.Now().UnixMilli()
@@ -246,7 +251,7 @@ func isNumeric(key string) bool {
 }
 
 // post sends events, and reads the response.
-func (p *publishCommand) post(ctx context.Context, contentType string, body []byte, into any) error {
+func (p *publisher) post(ctx context.Context, contentType string, body []byte, into any) error {
 	body, err := p.signEvents(ctx, body)
 	if err != nil {
 		return err
@@ -281,7 +286,7 @@ func (p *publishCommand) post(ctx context.Context, contentType string, body []by
 
 // report prints the results of the events. If some had no effect, the returned
 // error carries the exit code for the first of them.
-func (p *publishCommand) report(acks []api.Ack) error {
+func (p *publisher) report(acks []api.Ack) error {
 	out, err := newPrinter(p.out, p.format)
 	if err != nil {
 		return err
@@ -395,7 +400,7 @@ func (p *publishCommand) uploadError(err error, file *eventFile, linesSent int, 
 
 // signEvents turns the event on each line into a signed CloudEvent. Without
 // --signing-key it returns the lines unchanged.
-func (p *publishCommand) signEvents(ctx context.Context, lines []byte) ([]byte, error) {
+func (p *publisher) signEvents(ctx context.Context, lines []byte) ([]byte, error) {
 	author, err := loadAuthor(ctx, p.remote)
 	if err != nil {
 		return nil, err

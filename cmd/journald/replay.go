@@ -161,7 +161,7 @@ func (p *replayCommand) resolveScope(ctx context.Context, o *replay.Options) err
 // checkPresent fails if the server knows of a problem that the journal can't show yet:
 // a blind observer, a leader that was not seen to renew, or a lease that has just expired.
 func (p *replayCommand) checkPresent(ctx context.Context) error {
-	g := &getCommand{remote: p.remote}
+	g := &groupReader{remote: p.remote}
 	isUnknown := p.group == "" && g.warnOfBlindObservers(ctx)
 	rows, _ := g.componentRows(ctx, p.group, p.component) // an auditor may lack the right to read them
 	for i := range rows {

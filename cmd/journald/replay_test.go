@@ -347,6 +347,9 @@ func TestResumeCommand(t *testing.T) {
 	o := replay.Options{From: replay.Position{Time: time.Date(2026, 8, 1, 3, 0, 0, 5, time.UTC)}, To: replay.Position{Sequence: 9}}
 	require.Equal(t, `journald replay 'g/a b' --file 'it'\''s.gz' --from 2026-08-01T03:00:00.000000005Z --to seq:9 --only gap --after 7 -o jsonl`,
 		p.resumeCommand(o, 7))
+}
+
+func TestGapsCannotBeResumed(t *testing.T) {
 	r := runOnScenario(t, lostOnce, "replay", "--gaps", "--after", "3")
 	require.Equal(t, exitUsage, r.code, r.out)
 }

@@ -82,7 +82,7 @@ func (p *reportCommand) run(ctx context.Context, name string) error {
 	}
 
 	if name == "" && p.to.text == "" {
-		(&getCommand{remote: p.remote}).warnOfBlindObservers(ctx)
+		(&groupReader{remote: p.remote}).warnOfBlindObservers(ctx)
 	}
 	if !report.RequestedFrom.IsZero() {
 		return &exitError{code: exitUnknown, err: fmt.Errorf(

@@ -17,7 +17,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-func (p *process) newRestore() *cobra.Command {
+func newRestore(p *process) *cobra.Command {
 	var file string
 	var r backup.Restore
 	var isDrill, isPassive bool
@@ -48,12 +48,12 @@ func (p *process) newRestore() *cobra.Command {
 			}
 			name := cmp.Or(args...)
 			if p.archiveSettings = effective.Archive; isDrill {
-				return p.drill(c.Context(), effective, name)
+				return drill(c.Context(), p, effective, name)
 			}
 			if isPassive {
 				r.CopyOf = backup.Absolute(cmp.Or(name, effective.Archive.Location))
 			}
-			return p.restore(c.Context(), effective, name, &r)
+			return restore(c.Context(), p, effective, name, &r)
 		},
 	}
 	addConfigFlags(c, &file)
@@ -63,7 +63,7 @@ func (p *process) newRestore() *cobra.Command {
 	return c
 }
 
-func (p *process) restore(ctx context.Context, effective *config.Effective, name string, r *backup.Restore) error {
+func restore(ctx context.Context, p *process, effective *config.Effective, name string, r *backup.Restore) error {
 	if !effective.Retention.IsOn() {
 		return usageError(errors.New("nothing was changed: a restore skips the epochs that may have been used, " +
 			"and the records before them stay in the archive for good; " +

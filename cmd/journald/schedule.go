@@ -59,7 +59,7 @@ type scheduleRow struct {
 // schedules returns those of a component, of a group, or with "" of all, the next one first.
 func (o *operatorCommand) schedules(ctx context.Context, scope string) (found []scheduleRow, err error) {
 	group, component, _ := strings.Cut(scope, "/")
-	rows, err := (&getCommand{remote: o.remote}).componentRows(ctx, group, component)
+	rows, err := (&groupReader{remote: o.remote}).componentRows(ctx, group, component)
 	for i := range rows {
 		if r := &rows[i]; r.Schedule != nil {
 			found = append(found, scheduleRow{About: r.Group + "/" + r.Component, Schedule: *r.Schedule})

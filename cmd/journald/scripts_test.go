@@ -54,7 +54,9 @@ func TestOutputForScripts(t *testing.T) {
 	require.Empty(t, s.must("get", "groups", "-o", "jsonpath={[0].paused}"), "the order was not sent")
 
 	var out strings.Builder
-	require.NoError(t, writeJSONPath(&out, "{.epoch}", []byte(`{"epoch":12345678901}`)))
+	p, err := newPrinter(&out, "jsonpath={.epoch}")
+	require.NoError(t, err)
+	require.NoError(t, p.json(map[string]uint64{"epoch": 12345678901}))
 	require.Equal(t, "12345678901", out.String())
 
 	for _, command := range []string{"get leaders", "get events", "history demo/web", "report"} {
@@ -125,7 +127,7 @@ func TestWatchGoesOnWithAnotherServer(t *testing.T) {
 	ended := make(chan int, 1)
 	go func() {
 		p := &process{out: &out, err: t.Output()}
-		ended <- p.execute(ctx, []string{"get", "leaders", "demo/web", "-w", "--no-headers", "--server", servers})
+		ended <- execute(ctx, p, []string{"get", "leaders", "demo/web", "-w", "--no-headers", "--server", servers})
 	}()
 	awaitRow := func(name string) {
 		wait.Until(t, name+" is printed", func() bool { return strings.Contains(out.String(), name) }, &out)

@@ -77,7 +77,7 @@ func (p *process) configSources(c *cobra.Command, file string) config.Sources {
 	return s
 }
 
-func (p *process) newServe() *cobra.Command {
+func newServe(p *process) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "serve",
@@ -97,7 +97,7 @@ func (p *process) newServe() *cobra.Command {
 				if err != nil {
 					return fmt.Errorf("invalid configuration: %w", err)
 				}
-				if err = p.serve(c.Context(), sources, effective); !errors.Is(err, node.ErrJoinsCluster) {
+				if err = runServer(c.Context(), p, sources, effective); !errors.Is(err, node.ErrJoinsCluster) {
 					return p.logFailure(c.Context(), effective.Log, err)
 				}
 			}
@@ -107,13 +107,13 @@ func (p *process) newServe() *cobra.Command {
 	return c
 }
 
-// serve runs a journald until ctx ends or one of its parts fails.
-func (p *process) serve(ctx context.Context, sources config.Sources, effective *config.Effective) error {
+// runServer runs a journald until ctx ends or one of its parts fails.
+func runServer(ctx context.Context, p *process, sources config.Sources, effective *config.Effective) error {
 	c := node.Config{Settings: effective, Sources: sources, Level: new(slog.LevelVar), Reloads: p.hangups, SealInterval: p.sealInterval}
 	c.Logger = p.newLogger(effective.Log, c.Level)
 	c.WithoutFile = sources.File == ""
-	c.Version, c.Revision = versions()
-	c.Ready = func(n *node.Node) { p.printWelcome(ctx, n, effective, c.Logger) }
+	c.Version, c.Revision = p.version, p.revision
+	c.Ready = func(n *node.Node) { printWelcome(ctx, p, n, effective, c.Logger) }
 	if p.isMain {
 		c.Environment = p.env
 	}
@@ -126,7 +126,7 @@ func (p *process) serve(ctx context.Context, sources config.Sources, effective *
 
 // printWelcome prints the address, and some commands to try. A log in JSON gets
 // only the addresses, as a record.
-func (p *process) printWelcome(ctx context.Context, n *node.Node, c *config.Effective, logger *slog.Logger) {
+func printWelcome(ctx context.Context, p *process, n *node.Node, c *config.Effective, logger *slog.Logger) {
 	url := "http://" + n.Address()
 	if c.TLS.Cert != "" {
 		url = "https://" + n.Address()

@@ -72,7 +72,7 @@ var errAmbiguous = errors.New("write more of the name")
 // have ended count only if no other fits. Without any, it returns the error that
 // the short name has caused.
 func (r *remote) fullName(ctx context.Context, short string, cause error) (string, error) {
-	groups, err := (&getCommand{remote: r, ended: true}).groups(ctx, anyGroup)
+	groups, err := (&groupReader{remote: r, ended: true}).groups(ctx, anyGroup)
 	if _, isRefused := errors.AsType[*problem](err); err != nil && (!isRefused || isUnavailable(err)) {
 		return "", err
 	}

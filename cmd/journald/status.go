@@ -40,7 +40,7 @@ func newStatus(r *remote) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printStatus(out, status, func() (*findings.List, error) { return r.findings(c.Context()) })
+			return printStatus(out, status, func() (*findings.List, error) { return readFindings(c.Context(), r) })
 		},
 	}
 	addOutputFlag(c, &format)
@@ -55,7 +55,7 @@ func (r *remote) status(ctx context.Context) (*api.Status, error) {
 // findingsTimeout is short, since an instance that is cut off has no answer.
 const findingsTimeout = 3 * time.Second
 
-func (r *remote) findings(ctx context.Context) (*findings.List, error) {
+func readFindings(ctx context.Context, r *remote) (*findings.List, error) {
 	ctx, cancel := context.WithTimeout(ctx, findingsTimeout)
 	defer cancel()
 	var list findings.List

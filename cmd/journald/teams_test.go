@@ -73,7 +73,7 @@ func TestCommandsOfATeam(t *testing.T) {
 	ended := make(chan int)
 	go func() {
 		p := &process{out: &out, err: &out, environ: n.environ}
-		ended <- p.execute(ctx, []string{"get", "leaders", "shop/web", "-w", "--token-file", filepath.Join(n.dir, "roleless")})
+		ended <- execute(ctx, p, []string{"get", "leaders", "shop/web", "-w", "--token-file", filepath.Join(n.dir, "roleless")})
 	}()
 	defer func() { cancel(); <-ended }()
 	for _, address := range []string{"http://first", "http://second"} {

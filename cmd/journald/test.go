@@ -34,7 +34,7 @@ type testCommand struct {
 	zookeeper  []string
 }
 
-func (p *process) newTest() *cobra.Command {
+func newTest(p *process) *cobra.Command {
 	t := &testCommand{process: p}
 	c := &cobra.Command{
 		Use:   "test SCENARIO...",
@@ -57,13 +57,13 @@ func (p *process) newTest() *cobra.Command {
 	c.Flags().StringVar(&t.namespace, "namespace", "default", "k8s: namespace of the objects")
 	c.Flags().StringVar(&t.kubernetes.Kubeconfig, "kubeconfig", "", "k8s: kubeconfig file")
 	c.Flags().StringVar(&t.kubernetes.Context, "context", "", "k8s: context of the kubeconfig")
-	c.Flags().StringSliceVar(&t.zookeeper, "zookeeper", p.zookeeperServers(),
+	c.Flags().StringSliceVar(&t.zookeeper, "zookeeper", zookeeperServers(p),
 		"zk: servers as host:port; the last one may end in a chroot (JOURNALD_ZOOKEEPER_SERVERS)")
 	return c
 }
 
 // zookeeperServers returns the servers of the environment, or the default ones.
-func (p *process) zookeeperServers() []string {
+func zookeeperServers(p *process) []string {
 	if servers := p.env(config.Variable("zookeeper.servers")); servers != "" {
 		return strings.Split(servers, ",")
 	}

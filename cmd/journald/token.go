@@ -16,14 +16,14 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
-func (p *process) newToken() *cobra.Command {
+func newToken(p *process) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token",
 		Short: "Create tokens for clients",
 		Args:  rejectUnknownCommand,
 		RunE:  showHelp,
 	}
-	c.AddCommand(p.newTokenCreate())
+	c.AddCommand(newTokenCreate(p))
 	return c
 }
 
@@ -32,7 +32,7 @@ func showHelp(c *cobra.Command, _ []string) error { return c.Help() }
 // newTokenCreate returns `journald token create`. The server's token file holds
 // only a name and a hash for each bearer token, so the token itself is printed
 // once and can't be recovered later.
-func (p *process) newTokenCreate() *cobra.Command {
+func newTokenCreate(p *process) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "create NAME",
@@ -103,7 +103,7 @@ func newAuth(r *remote) *cobra.Command {
 		Args:  rejectUnknownCommand,
 		RunE:  showHelp,
 	}
-	c.AddCommand(r.newCanI(), newWhoami(r), r.newKeygen())
+	c.AddCommand(newCanI(r.process), newWhoami(r), newKeygen(r.process))
 	return c
 }
 
@@ -135,7 +135,7 @@ func newWhoami(r *remote) *cobra.Command {
 	}
 }
 
-func (p *process) newCanI() *cobra.Command {
+func newCanI(p *process) *cobra.Command {
 	var file, name string
 	var groups []string
 	c := &cobra.Command{
@@ -157,7 +157,7 @@ func (p *process) newCanI() *cobra.Command {
 			for _, group := range groups {
 				id.Aliases = append(id.Aliases, "oidc-group:"+group)
 			}
-			return p.answerCanI(effective, id, args)
+			return answerCanI(p, effective, id, args)
 		},
 	}
 
@@ -173,7 +173,7 @@ func (p *process) newCanI() *cobra.Command {
 // answerCanI evaluates the access rules of c locally, without a server, and
 // prints the rule that allows the request. args holds the verb and, optionally,
 // GROUP[/COMPONENT]. If no rule allows it, the exit code is exitNegative.
-func (p *process) answerCanI(c *config.Effective, id *access.Identity, args []string) error {
+func answerCanI(p *process, c *config.Effective, id *access.Identity, args []string) error {
 	verb := access.Verb(args[0])
 	if !access.IsVerb(verb) {
 		return usageError(fmt.Errorf("%q is not a verb; known are %s", verb, access.VerbNames()))

@@ -215,8 +215,7 @@ func (v *verifyCommand) compareTargets(ctx context.Context) (compared, unread in
 		return 0, 0, nil
 	}
 
-	d := &diffCommand{remote: v.remote}
-	rows, err := d.rows(ctx, anyGroup)
+	rows, err := v.diffRows(ctx, anyGroup)
 	if err != nil {
 		return 0, 0, fmt.Errorf("compare the targets with the view: %w", err)
 	}

@@ -37,7 +37,7 @@ func versionLine() string {
 	return fmt.Sprintf("journald %s (%s)\n", version, revision)
 }
 
-func (p *process) newVersion() *cobra.Command {
+func newVersion(p *process) *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use:   "version",

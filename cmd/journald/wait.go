@@ -105,7 +105,7 @@ func (w *waitCommand) read(ctx context.Context) (row *api.ComponentRow, err erro
 		if err != nil {
 			return err
 		}
-		rows, err := (&getCommand{remote: w.remote}).componentRows(ctx, group, component)
+		rows, err := (&groupReader{remote: w.remote}).componentRows(ctx, group, component)
 		if err != nil {
 			return err
 		}

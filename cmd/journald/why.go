@@ -66,7 +66,7 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 		return err
 	}
 	if errors.Is(err, why.ErrUnknown) {
-		err = w.answer(ctx, &asOfFlag{whenFlag: w.at}, func() error { return w.evenIfForgotten(ctx, name, &w.at, explain) })
+		err = w.answer(ctx, &asOfFlag{whenFlag: w.at}, func() error { return evenIfForgotten(ctx, w.remote, name, &w.at, explain) })
 	}
 	if err != nil {
 		return err
