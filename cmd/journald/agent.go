@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/agent"
-	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/internal/lib/redact"
@@ -75,15 +74,6 @@ func newAgent(r *remote) *cobra.Command {
 	return c
 }
 
-// serverOverride returns the server from the flag or the environment variable.
-// It takes precedence over the file.
-func (r *remote) serverOverride(c *cobra.Command) string {
-	if c.Flag("server").Changed {
-		return r.server
-	}
-	return r.withSchemes(r.env("JOURNALD_SERVER"))
-}
-
 // runAgent connects to the journal and runs the agent until ctx ends or the
 // agent fails. The returned error carries the exit code.
 func runAgent(ctx context.Context, r *remote, settings *agent.LoadedConfig) (err error) {
@@ -142,19 +132,6 @@ func runAgent(ctx context.Context, r *remote, settings *agent.LoadedConfig) (err
 	}
 
 	return candidateExit(ctx, a.Run(ctx))
-}
-
-// candidateExit gives the error with which a candidate has ended its exit code.
-func candidateExit(ctx context.Context, err error) error {
-	switch {
-	case errors.Is(err, candidate.ErrReplaced):
-		return &exitError{code: exitConflict, err: err}
-	case err != nil && client.IsPermanent(err):
-		return usageError(err)
-	case err != nil && ctx.Err() != nil: // the process has not stopped in time
-		return &exitError{code: exitTimeout, err: err}
-	}
-	return err
 }
 
 // printAgentWelcome prints the candidate and its journal. A log in JSON gets

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/journal"
 )
 
 // completionTimeout is the maximum time that a shell waits for completions.
@@ -61,67 +60,10 @@ func completeComponent(r *remote) completion {
 	}
 }
 
-func completeGet(r *remote) completion {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		switch len(args) {
-		case 0:
-			return resourceNames(), noFileCompletion
-		case 1:
-			return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
-		}
-		return nil, noFileCompletion
-	}
-}
-
-func completePublish(r *remote) completion {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		switch len(args) {
-		case 0:
-			return journal.PublicKinds(), noFileCompletion
-		case 1:
-			return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
-		}
-		return nil, noFileCompletion
-	}
-}
-
 // completeFlag completes the values of an existing flag.
 func completeFlag(c *cobra.Command, flag string, complete completion) {
 	if err := c.RegisterFlagCompletionFunc(flag, complete); err != nil {
 		panic(err) // the flag does not exist
-	}
-}
-
-// completeOrder completes the group or component of an order, and the
-// candidate.
-func completeOrder(r *remote, kind string) completion {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		switch {
-		case len(args) == 0 && kind == "transfer":
-			return completeComponent(r)(c, args, prefix)
-		case len(args) == 0:
-			return r.groupNames(contextOf(c), prefix), noFileCompletion
-		case len(args) == 1 && (kind == "exclude" || kind == "include"):
-			return r.candidateNames(contextOf(c), args[0], "", prefix, func(k *api.CandidateRow) bool {
-				// Offer only the candidates that the order would change.
-				return k.Excluded == (kind == "include")
-			}), noFileCompletion
-		}
-		return nil, noFileCompletion
-	}
-}
-
-// completeTo completes `transfer --to` with the candidates of the component,
-// except its current leader.
-func completeTo(r *remote) completion {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		if len(args) != 1 {
-			return nil, noFileCompletion
-		}
-		group, component, _ := strings.Cut(args[0], "/")
-		return r.candidateNames(contextOf(c), group, component, prefix, func(k *api.CandidateRow) bool {
-			return !slices.Contains(k.LedComponents, component)
-		}), noFileCompletion
 	}
 }
 
@@ -179,14 +121,11 @@ func contextOf(c *cobra.Command) context.Context {
 	return c.Root().Context()
 }
 
-// addCompletion adds cobra's `completion`. By itself that command answers an
-// unknown shell with its help, which a redirection would save as the script.
-func addCompletion(root *cobra.Command) {
-	root.InitDefaultCompletionCmd()
-	for _, c := range root.Commands() {
-		if c.Name() == "completion" {
-			c.Args = rejectUnknownCommand
-			c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
+func completeGroupOrComponent(r *remote) completion {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, noFileCompletion
 		}
+		return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
 	}
 }

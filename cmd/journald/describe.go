@@ -85,14 +85,6 @@ func newComponentDetails(c *api.Component) componentDetails {
 	}
 }
 
-// newLineWriter returns a function that writes "Key: value" lines to w, and
-// makes both parts safe for a terminal.
-func newLineWriter(w *tabwriter.Writer) lineWriter {
-	return func(key, format string, args ...any) {
-		fmt.Fprintf(w, "%s:\t%s\n", printable(key), printable(fmt.Sprintf(format, args...)))
-	}
-}
-
 // describe writes a component as aligned "Key: value" lines. It covers the
 // three stages by which a leader reaches clients: the term (the elected
 // candidate), the intent (the address that should be published, labeled
@@ -203,18 +195,6 @@ func candidateText(k *api.CandidateRow, eligibility []view.Eligibility, now time
 		health += ", last run " + formatAge(k.LastHealthRun, now) + " ago"
 	}
 	return health + obstacles
-}
-
-// eligibilityText returns the reasons for which a candidate can't take over.
-func eligibilityText(c *view.Eligibility) string {
-	if len(c.Obstacles) == 0 {
-		return fmt.Sprintf("fit to take over, with priority %d", c.Priority)
-	}
-	var reasons []string
-	for _, o := range c.Obstacles {
-		reasons = append(reasons, o.String())
-	}
-	return strings.Join(reasons, ", ")
 }
 
 // recordText formats sequences as "record 7" or "records 7, 9".

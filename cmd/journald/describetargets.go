@@ -12,9 +12,6 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// lineWriter writes a line with a key and a value.
-type lineWriter = func(key, format string, args ...any)
-
 // describeTargets writes the part of `journald describe` about targets: the
 // objects, such as ConfigMaps and znodes, in which clients look up the leader.
 //

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -79,33 +78,6 @@ func (d *diffCommand) run(ctx context.Context, name string) error {
 		d.explainRows(rows, now)
 	}
 	return d.printSummary(countByState, len(rows))
-}
-
-// diffRows returns the comparison with the view for each component in each target.
-func (r *remote) diffRows(ctx context.Context, name string) ([]api.DiffRow, error) {
-	group, component, _ := strings.Cut(name, "/")
-	// The server must give up on a slow backend before this request times out,
-	// so that the target is reported as unreadable.
-	serverTimeout := min(r.timeout*4/5, maxWait)
-	query := url.Values{"timeout": {serverTimeout.String()}}
-	for key, value := range map[string]string{"group": group, "component": component} {
-		if value != "" {
-			query.Set(key, value)
-		}
-	}
-
-	var all []api.DiffRow
-	for {
-		var page api.Diff
-		if err := r.get(ctx, "/v1/diff?"+query.Encode(), &page); err != nil {
-			return nil, err
-		}
-		all = append(all, page.Rows...)
-		if page.Next == "" {
-			return all, nil
-		}
-		query.Set("cursor", page.Next)
-	}
 }
 
 // printSummary prints the totals, and returns an error that carries the exit
@@ -217,29 +189,4 @@ func addressOf(s *api.TargetContent, placeholder string) string {
 		return "nobody"
 	}
 	return orDash(firstNonEmpty(s.Leader.Address, s.Leader.Candidate))
-}
-
-// printable makes untrusted text safe for a terminal. It replaces unprintable
-// characters, which could start escape sequences, and truncates long text.
-func printable(s string) string {
-	const maxBytes = 1024
-	s = strings.Map(func(r rune) rune {
-		if strconv.IsPrint(r) {
-			return r
-		}
-		return '?'
-	}, s)
-	if len(s) > maxBytes {
-		s = strings.ToValidUTF8(s[:maxBytes], "") + "…"
-	}
-	return s
-}
-
-func completeGroupOrComponent(r *remote) completion {
-	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, noFileCompletion
-		}
-		return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
-	}
 }

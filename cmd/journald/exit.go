@@ -9,8 +9,11 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/leadership-journal/journald/candidate"
+	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
@@ -130,12 +133,6 @@ func exitCode(ctx context.Context, err error) int {
 	return exitBug
 }
 
-// isInterruption reports whether err says only that a signal ended the context.
-func isInterruption(ctx context.Context, err error) bool {
-	//nolint:errorlint // an error that wraps the cause has more to tell the user
-	return ctx.Err() != nil && (errors.Is(err, context.Canceled) || err == context.Cause(ctx))
-}
-
 func isUnreachable(err error) bool {
 	_, isNetError := errors.AsType[*net.OpError](err)
 	_, isDNSError := errors.AsType[*net.DNSError](err)
@@ -226,4 +223,60 @@ func unknownNameText(u *api.UnknownName) string {
 		text = "as of " + u.RequestedTime + ": " + text
 	}
 	return text + nearest.Question(u.Similar)
+}
+
+// commandExit is the exit code of the user's command, which is passed on as it is.
+type commandExit int
+
+// Error implements error.
+func (c commandExit) Error() string { return "the command has ended with " + strconv.Itoa(int(c)) }
+
+// The causes with which SIGINT and SIGTERM cancel the context. [exitCode] tells
+// them apart.
+var (
+	errInterrupted = errors.New("interrupted")
+	errTerminated  = errors.New("terminated")
+)
+
+// candidateExit gives the error with which a candidate has ended its exit code.
+func candidateExit(ctx context.Context, err error) error {
+	switch {
+	case errors.Is(err, candidate.ErrReplaced):
+		return &exitError{code: exitConflict, err: err}
+	case err != nil && client.IsPermanent(err):
+		return usageError(err)
+	case err != nil && ctx.Err() != nil: // the process has not stopped in time
+		return &exitError{code: exitTimeout, err: err}
+	}
+	return err
+}
+
+func isForbidden(err error) bool {
+	refusal, ok := errors.AsType[*problem](err)
+	return ok && refusal.Status == http.StatusForbidden
+}
+
+// mayBeStored reports whether a write that failed with err may have reached the
+// journal anyway. That is possible after a timeout, a lost connection or an
+// interruption.
+func mayBeStored(ctx context.Context, err error) bool {
+	code := exitCode(ctx, err)
+	inconclusive := code == exitTimeout || code == exitUnreachable || ctx.Err() != nil
+	return inconclusive && !wasNotStored(err)
+}
+
+// wasNotStored reports whether err proves that nothing was stored: no
+// connection was made, the journal is full or passive, or the request was over a limit.
+func wasNotStored(err error) bool {
+	if p, ok := errors.AsType[*problem](err); ok {
+		return p.Status == http.StatusInsufficientStorage || p.Status == http.StatusTooManyRequests || p.Type == api.ProblemPrefix+"passive"
+	}
+	failed, ok := errors.AsType[*net.OpError](err)
+	return ok && failed.Op == "dial"
+}
+
+// isInterruption reports whether err says only that a signal ended the context.
+func isInterruption(ctx context.Context, err error) bool {
+	//nolint:errorlint // an error that wraps the cause has more to tell the user
+	return ctx.Err() != nil && (errors.Is(err, context.Canceled) || err == context.Cause(ctx))
 }

@@ -256,21 +256,6 @@ func (e *exportCommand) resumeCommand() string {
 	return commandLine(append(args, "--server", e.server)...)
 }
 
-// commandLine joins args into a command that can be pasted into a POSIX shell.
-// It quotes the elements of args in place.
-func commandLine(args ...string) string {
-	for i, w := range args {
-		if w == "" || strings.ContainsFunc(w, needsQuoting) {
-			args[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(args, " ")
-}
-
-func needsQuoting(c rune) bool {
-	return !strings.ContainsRune("-_./:=@%+,", c) && !isAlphanumeric(c)
-}
-
 func isAlphanumeric(c rune) bool {
 	return '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 }

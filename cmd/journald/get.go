@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -153,17 +152,6 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	return nil
 }
 
-// warnOfBlindObservers reports whether a list of leaders may lack elections. It is
-// silent if the status can't be had, as from an older server.
-func (g *groupReader) warnOfBlindObservers(ctx context.Context) (warned bool) {
-	status, err := g.status(ctx)
-	if i := slices.IndexFunc(status.Concerns, func(c api.Concern) bool { return c.Name == "observers" }); err == nil && i >= 0 {
-		fmt.Fprintln(g.err, "Elections may be missing. "+printable(status.Concerns[i].Detail)+".")
-		return true
-	}
-	return false
-}
-
 // checkFlags returns an error for flags that exclude each other, or that have
 // no meaning for the resource.
 func (g *getCommand) checkFlags(resource, group, component string) error {
@@ -182,72 +170,6 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 			group, component)
 	}
 	return nil
-}
-
-// groupReader fetches groups with their components and candidates.
-type groupReader struct {
-	*remote
-	ended bool // also list the elections that have ended
-	at    asOfFlag
-}
-
-// groups returns all groups, or only the named one.
-func (g *groupReader) groups(ctx context.Context, name string) ([]api.GroupRow, error) {
-	return g.readGroups(ctx, filterQuery(name, anyComponent, anyKind))
-}
-
-// readGroups fetches all pages of the groups that query selects. The server may
-// split a large group across consecutive pages, and its parts are merged here.
-func (g *groupReader) readGroups(ctx context.Context, query url.Values) ([]api.GroupRow, error) {
-	var all []api.GroupRow
-	group, component := query.Get("group"), query.Get("component")
-	query.Set("limit", "500")
-	if g.ended && !query.Has("component") {
-		query.Set("ended", "true")
-	}
-	for {
-		var page api.Groups
-		err := g.get(ctx, g.at.addTo("/v1/groups?"+query.Encode()), &page)
-		if dropUnknownFilter(err, query) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-
-		g.at.pinTime(page.AsOf)
-		for _, group := range page.Groups {
-			if last := len(all) - 1; last >= 0 && all[last].Name == group.Name {
-				all[last].Candidates = append(all[last].Candidates, group.Candidates...)
-				all[last].Components = append(all[last].Components, group.Components...)
-				continue
-			}
-			all = append(all, group)
-		}
-
-		switch {
-		case page.Next != "":
-			query.Set("cursor", page.Next)
-		case group != query.Get("group") || component != query.Get("component"):
-			return filterGroups(all, group, component)
-		default:
-			return all, nil
-		}
-	}
-}
-
-// componentRows returns the components of a group, or only the named one. An
-// empty group means all groups.
-func (g *groupReader) componentRows(ctx context.Context, group, component string) ([]api.ComponentRow, error) {
-	groups, err := g.readGroups(ctx, filterQuery(group, component, anyKind))
-	if err != nil {
-		return nil, err
-	}
-	var all []api.ComponentRow
-	for _, groupRow := range groups {
-		all = append(all, groupRow.Components...)
-	}
-	return all, nil
 }
 
 func (g *getCommand) listLeaders(ctx context.Context, group, component string) (*listing, error) {
@@ -329,13 +251,6 @@ func addressText(r *api.ComponentRow) string {
 		return r.Leader.Address
 	}
 	return ""
-}
-
-func epochText(epoch uint64) string {
-	if epoch == 0 {
-		return "-"
-	}
-	return strconv.FormatUint(epoch, 10)
 }
 
 // alertText returns the names of alerts, optionally with their reasons.
@@ -423,13 +338,6 @@ func countAlerts(r *api.GroupRow) int {
 	return n
 }
 
-func yesNo(is bool) string {
-	if is {
-		return "yes"
-	}
-	return "no"
-}
-
 func (g *getCommand) listCandidates(ctx context.Context, group, component string) (*listing, error) {
 	groups, err := g.groups(ctx, group)
 	if err != nil {
@@ -500,4 +408,16 @@ func lastRunText(at time.Time) string {
 		return "never"
 	}
 	return at.UTC().Format(time.RFC3339)
+}
+
+func completeGet(r *remote) completion {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		switch len(args) {
+		case 0:
+			return resourceNames(), noFileCompletion
+		case 1:
+			return r.componentNames(contextOf(c), prefix, allGroups), noFileCompletion
+		}
+		return nil, noFileCompletion
+	}
 }

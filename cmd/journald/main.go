@@ -66,10 +66,3 @@ func runMain() int {
 	}
 	return execute(ctx, p, os.Args[1:])
 }
-
-// The causes with which SIGINT and SIGTERM cancel the context. [exitCode] tells
-// them apart.
-var (
-	errInterrupted = errors.New("interrupted")
-	errTerminated  = errors.New("terminated")
-)

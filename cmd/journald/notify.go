@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/notify"
 )
 
@@ -63,21 +61,4 @@ func newNotifyTest(p *process) *cobra.Command {
 	}
 	addConfigFlags(c, &file)
 	return c
-}
-
-func receiverListing(receivers []api.Receiver) *listing {
-	name := func(r *api.Receiver) string { return r.Name }
-	return newListing(receivers, []column[api.Receiver]{
-		{header: "RECEIVER", cell: name},
-		{header: "KIND", cell: func(r *api.Receiver) string { return r.Kind }},
-		{header: "STATE", cell: func(r *api.Receiver) string {
-			if r.State != api.Failing && r.Skipped > 0 {
-				return r.State + ", but it has rejected " + plural(r.Skipped, "notification")
-			}
-			if r.State != api.Failing {
-				return r.State
-			}
-			return "failing since " + r.Since.UTC().Format(time.RFC3339) + ": " + r.Fault
-		}},
-	}, name)
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -54,13 +53,4 @@ func newObserveRights(p *process) *cobra.Command {
 	addConfigFlags(c, &file)
 	c.Flags().StringVar(&account, "service-account", "", "also bind the rights to NAMESPACE/NAME")
 	return c
-}
-
-// flagText returns the value of a flag in the syntax of the configuration. A
-// list becomes "a,b", whereas its String method would return "[a,b]".
-func flagText(value interface{ String() string }) string {
-	if list, ok := value.(interface{ GetSlice() []string }); ok {
-		return strings.Join(list.GetSlice(), ",")
-	}
-	return value.String()
 }

@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
-	"os"
-	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -328,22 +326,6 @@ func (o *operatorCommand) prepareBody() ([]byte, error) {
 	return text, nil
 }
 
-// currentUser returns the name of the user as user@host, as far as it is known.
-func (p *process) currentUser() string {
-	name := firstNonEmpty(p.env("USER"), p.env("LOGNAME"))
-	if name == "" {
-		name = "unknown"
-		if account, err := user.Current(); err == nil {
-			name = account.Username
-		}
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		return name
-	}
-	return name + "@" + host
-}
-
 // send posts the order and blocks until it has reached the stage in wait:
 // "applied", or "done" for a completed transfer. If the order may have been
 // stored despite an error, the error explains how to retry safely.
@@ -369,25 +351,6 @@ func (o *operatorCommand) send(
 			err, o.id, o.untilHint())
 	}
 	return nil, err
-}
-
-// mayBeStored reports whether a write that failed with err may have reached the
-// journal anyway. That is possible after a timeout, a lost connection or an
-// interruption.
-func mayBeStored(ctx context.Context, err error) bool {
-	code := exitCode(ctx, err)
-	inconclusive := code == exitTimeout || code == exitUnreachable || ctx.Err() != nil
-	return inconclusive && !wasNotStored(err)
-}
-
-// wasNotStored reports whether err proves that nothing was stored: no
-// connection was made, the journal is full or passive, or the request was over a limit.
-func wasNotStored(err error) bool {
-	if p, ok := errors.AsType[*problem](err); ok {
-		return p.Status == http.StatusInsufficientStorage || p.Status == http.StatusTooManyRequests || p.Type == api.ProblemPrefix+"passive"
-	}
-	failed, ok := errors.AsType[*net.OpError](err)
-	return ok && failed.Op == "dial"
 }
 
 // refusalText returns the reason for which an order was refused, and the
@@ -533,4 +496,37 @@ func (r *orderRow) columns() []column[orderRow] {
 		})
 	}
 	return all
+}
+
+// completeOrder completes the group or component of an order, and the
+// candidate.
+func completeOrder(r *remote, kind string) completion {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		switch {
+		case len(args) == 0 && kind == "transfer":
+			return completeComponent(r)(c, args, prefix)
+		case len(args) == 0:
+			return r.groupNames(contextOf(c), prefix), noFileCompletion
+		case len(args) == 1 && (kind == "exclude" || kind == "include"):
+			return r.candidateNames(contextOf(c), args[0], "", prefix, func(k *api.CandidateRow) bool {
+				// Offer only the candidates that the order would change.
+				return k.Excluded == (kind == "include")
+			}), noFileCompletion
+		}
+		return nil, noFileCompletion
+	}
+}
+
+// completeTo completes `transfer --to` with the candidates of the component,
+// except its current leader.
+func completeTo(r *remote) completion {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) != 1 {
+			return nil, noFileCompletion
+		}
+		group, component, _ := strings.Cut(args[0], "/")
+		return r.candidateNames(contextOf(c), group, component, prefix, func(k *api.CandidateRow) bool {
+			return !slices.Contains(k.LedComponents, component)
+		}), noFileCompletion
+	}
 }

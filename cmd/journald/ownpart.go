@@ -3,9 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -112,11 +110,6 @@ func (p *ownPart) learnRight(ctx context.Context, group string, isWhole map[stri
 		fmt.Fprintf(p.source.err, "%s is left out, since you may read only some of its components.\n", group)
 	}
 	return nil
-}
-
-func isForbidden(err error) bool {
-	refusal, ok := errors.AsType[*problem](err)
-	return ok && refusal.Status == http.StatusForbidden
 }
 
 // askServer lets the server replay the user's part of the journal.

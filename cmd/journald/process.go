@@ -2,20 +2,13 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
-	"os/signal"
+	"os/user"
 	"strings"
 	"time"
-	"unicode"
-
-	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/lib/nearest"
-	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // process holds the standard streams, environment variables and signals of the
@@ -40,43 +33,6 @@ type process struct {
 	sealInterval time.Duration
 }
 
-// execute runs a command line, and returns its exit code.
-func execute(ctx context.Context, p *process, args []string) int {
-	// Errors may quote URLs that contain passwords.
-	p.err = redact.Writer{W: p.err}
-	parsed := false
-	root := newRoot(p, &parsed)
-	root.SetArgs(args)
-	called, err := root.ExecuteContextC(ctx)
-	if err != nil && !parsed {
-		err = usageError(fmt.Errorf("%w; see `%s --help`", err, called.CommandPath()))
-	}
-
-	code := exitCode(ctx, err)
-	// SIGTERM is the normal way to stop a daemon. Any other command that it
-	// ends has not finished its work, and must not report success.
-	if _, isPassedOn := errors.AsType[commandExit](err); isDaemon(called) && code == exitTerminated && !isPassedOn {
-		code = exitOK
-	}
-	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
-		fmt.Fprintln(p.err, "journald: "+strings.Map(hideControl, err.Error()))
-	}
-	return code
-}
-
-func isDaemon(c *cobra.Command) bool {
-	return c.Name() == "serve" || c.Name() == "agent" || c.Name() == "run"
-}
-
-// hideControl replaces a character that could start an escape sequence. Errors
-// quote text from servers and files, and may span several lines.
-func hideControl(r rune) rune {
-	if unicode.IsControl(r) && r != '\n' && r != '\t' {
-		return '?'
-	}
-	return r
-}
-
 // env returns the value of an environment variable, or an empty string.
 func (p *process) env(name string) string {
 	for _, variable := range p.environ {
@@ -87,169 +43,18 @@ func (p *process) env(name string) string {
 	return ""
 }
 
-// newRoot builds the command tree. cobra returns usage errors and failures of a
-// command alike. To tell them apart, *parsed is set once the flags and
-// arguments have been accepted.
-func newRoot(p *process, parsed *bool) *cobra.Command {
-	remote := &remote{process: p}
-	root := &cobra.Command{
-		Use:   "journald",
-		Short: "Record and publish the leaders of a distributed system",
-		Long: "journald records who leads each component of a distributed system, and shows the\n" +
-			"leaders in Kubernetes, ZooKeeper and NATS.",
-		Example: "  journald serve\n" +
-			"  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
-			"      lock.kind=lease lock.revision=1\n" +
-			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
-			"      address=http://web-1:8080\n" +
-			"  journald demo flink\n\n" +
-			"  journald get leaders demo/web                   who leads?\n" +
-			"  journald get leaders --at 2026-08-01T03:12:00Z  who led then?\n" +
-			"  journald why demo/web                           why?\n" +
-			"  journald replay --gaps --from -24h              was there always a leader?\n" +
-			"  journald proof 1204                             is this record unchanged?\n" +
-			"  journald verify --checkpoint kept.note          is the journal unchanged?\n" +
-			"  journald whatif --policy other.yaml             what if the policy differed?\n" +
-			"  journald replay --as-scenario demo --from -1h   write it as a scenario",
-		SilenceErrors: true,
-		SilenceUsage:  true,
-		Args:          rejectUnknownCommand,
-		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
-		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
-			if !isDaemon(c) {
-				signal.Stop(p.hangups) // it ends with its terminal
-			}
-
-			// cobra would check for mutually exclusive flags only after this
-			// hook, too late to count as a usage error.
-			err := c.ValidateFlagGroups()
-			if err == nil && remote.timeout <= 0 {
-				err = fmt.Errorf("--timeout %s must be above 0", remote.timeout)
-			}
-			remote.server = remote.withSchemes(remote.server)
-			*parsed = err == nil
-			if *parsed {
-				printLocalTimes(p.err, c.Flags())
-			}
-			return err
-		},
-	}
-
-	p.version, p.revision = versions()
-	root.Version = p.version // enables --version
-	root.SetVersionTemplate(versionLine())
-	root.SetIn(p.in)
-	root.SetOut(p.out)
-	root.SetErr(p.err)
-	root.CompletionOptions.DisableDescriptions = true
-
-	addConnectionFlags(root, remote)
-	addSubcommands(p, root, remote)
-	addCompletion(root)
-	explainArguments(root)
-	wrapHelp(root)
-	return root
-}
-
-// addConnectionFlags adds the global flags that say how to reach the server.
-func addConnectionFlags(root *cobra.Command, remote *remote) {
-	flags := root.PersistentFlags()
-	flags.StringVar(&remote.server, "server",
-		firstNonEmpty(remote.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
-		"URL of the server, or several with commas (JOURNALD_SERVER)")
-	flags.StringVar(&remote.tokenFile, "token-file", remote.env("JOURNALD_TOKEN_FILE"),
-		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
-	flags.StringVar(&remote.caFile, "ca-file", remote.env("JOURNALD_CA_FILE"),
-		"PEM file with the CA of the server (JOURNALD_CA_FILE); default: those of the system")
-	flags.StringVar(&remote.certFile, "cert-file", remote.env("JOURNALD_CERT_FILE"),
-		"PEM file with a client certificate (JOURNALD_CERT_FILE)")
-	flags.StringVar(&remote.keyFile, "key-file", remote.env("JOURNALD_KEY_FILE"),
-		"PEM file with the key of --cert-file (JOURNALD_KEY_FILE)")
-	addDurationFlag(flags, &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
-}
-
-// addSubcommands adds all commands, grouped into the sections of the help.
-func addSubcommands(p *process, root *cobra.Command, remote *remote) {
-	root.AddGroup(
-		&cobra.Group{ID: "run", Title: "Run:"},
-		&cobra.Group{ID: "query", Title: "Query and publish:"},
-		&cobra.Group{ID: "audit", Title: "History and audit:"},
-		&cobra.Group{ID: "operate", Title: "Operate:"},
-		&cobra.Group{ID: "other", Title: "Other:"})
-	addCommands := func(group string, commands ...*cobra.Command) {
-		for _, c := range commands {
-			c.GroupID = group
-			root.AddCommand(c)
+// currentUser returns the name of the user as user@host, as far as it is known.
+func (p *process) currentUser() string {
+	name := firstNonEmpty(p.env("USER"), p.env("LOGNAME"))
+	if name == "" {
+		name = "unknown"
+		if account, err := user.Current(); err == nil {
+			name = account.Username
 		}
 	}
-
-	addCommands("run", newRun(remote))
-	addCommands("run", startCommands(remote)...)
-	addCommands("query", queryCommands(remote)...)
-	addCommands("audit", auditCommands(remote)...)
-	addCommands("operate", operateCommands(remote)...)
-	addCommands("other", setupCommands(remote)...)
-	addCommands("other", newVersion(p))
-
-	root.SetHelpCommandGroupID("other")
-	root.SetCompletionCommandGroupID("other")
-}
-
-// rejectUnknownCommand returns an error for a subcommand that does not exist.
-func rejectUnknownCommand(parent *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
+	host, err := os.Hostname()
+	if err != nil {
+		return name
 	}
-	var names []string
-	for _, c := range parent.Commands() {
-		names = append(names, c.Name())
-	}
-	similar := nearest.Typo(args[0], names)
-	if !parent.HasParent() {
-		similar = firstNonEmpty(commandFor(args[0]), similar)
-	}
-	return fmt.Errorf("unknown command %q%s", args[0], nearest.Question(similar))
-}
-
-// commandFor suggests a command for a word that users know from other tools. It
-// returns "" if there is no suggestion.
-func commandFor(word string) string {
-	return map[string]string{
-		"members":    "status",
-		"health":     "check",
-		"alerts":     "check",
-		"list":       "get leaders",
-		"ls":         "get leaders",
-		"show":       "get leaders",
-		"leaders":    "get leaders",
-		"leader":     "get leaders",
-		"groups":     "get groups",
-		"candidates": "get candidates",
-		"terms":      "history",
-		"events":     "get events",
-		"log":        "get events",
-		"explain":    "why",
-		"start":      "serve",
-		"server":     "serve",
-		"failover":   "transfer",
-		"switchover": "transfer",
-		"move":       "transfer",
-		"backup":     "export",
-	}[word]
-}
-
-// firstNonEmpty returns the first string that is not empty.
-func firstNonEmpty(words ...string) string {
-	for _, w := range words {
-		if w != "" {
-			return w
-		}
-	}
-	return ""
-}
-
-// addSigningFlag adds --signing-key to a command that submits events.
-func (r *remote) addSigningFlag(c *cobra.Command) {
-	c.Flags().StringVar(&r.signingKey, "signing-key", r.env("JOURNALD_SIGNING_KEY"),
-		"sign with the key in `FILE` (JOURNALD_SIGNING_KEY)")
+	return name + "@" + host
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
@@ -251,4 +252,48 @@ func parseComponent(name string) (group, component string, err error) {
 		return "", "", usageError(fmt.Errorf("%q %w, such as flink-prod/restserver", name, errNotAComponent))
 	}
 	return group, component, nil
+}
+
+// maxWait is the longest wait that the server allows.
+const maxWait = 5 * time.Minute
+
+func (r *remote) status(ctx context.Context) (*api.Status, error) {
+	var status api.Status
+	return &status, r.get(ctx, "/v1/status", &status)
+}
+
+// diffRows returns the comparison with the view for each component in each target.
+func (r *remote) diffRows(ctx context.Context, name string) ([]api.DiffRow, error) {
+	group, component, _ := strings.Cut(name, "/")
+	// The server must give up on a slow backend before this request times out,
+	// so that the target is reported as unreadable.
+	serverTimeout := min(r.timeout*4/5, maxWait)
+	query := url.Values{"timeout": {serverTimeout.String()}}
+	for key, value := range map[string]string{"group": group, "component": component} {
+		if value != "" {
+			query.Set(key, value)
+		}
+	}
+
+	var all []api.DiffRow
+	for {
+		var page api.Diff
+		if err := r.get(ctx, "/v1/diff?"+query.Encode(), &page); err != nil {
+			return nil, err
+		}
+		all = append(all, page.Rows...)
+		if page.Next == "" {
+			return all, nil
+		}
+		query.Set("cursor", page.Next)
+	}
+}
+
+// serverOverride returns the server from the flag or the environment variable.
+// It takes precedence over the file.
+func (r *remote) serverOverride(c *cobra.Command) string {
+	if c.Flag("server").Changed {
+		return r.server
+	}
+	return r.withSchemes(r.env("JOURNALD_SERVER"))
 }

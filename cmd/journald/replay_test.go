@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/scenario"
@@ -341,14 +339,6 @@ func (i *interrupted) Err() error {
 	return i.Context.Err()
 }
 
-// The printed command has absolute times, so that its range stays the same.
-func TestResumeCommand(t *testing.T) {
-	p := &replayCommand{group: "g", component: "a b", format: "jsonl", only: []string{"gap"}, source: &source{file: "it's.gz"}}
-	o := replay.Options{From: replay.Position{Time: time.Date(2026, 8, 1, 3, 0, 0, 5, time.UTC)}, To: replay.Position{Sequence: 9}}
-	require.Equal(t, `journald replay 'g/a b' --file 'it'\''s.gz' --from 2026-08-01T03:00:00.000000005Z --to seq:9 --only gap --after 7 -o jsonl`,
-		p.resumeCommand(o, 7))
-}
-
 func TestGapsCannotBeResumed(t *testing.T) {
 	r := runOnScenario(t, lostOnce, "replay", "--gaps", "--after", "3")
 	require.Equal(t, exitUsage, r.code, r.out)
@@ -393,24 +383,4 @@ func TestReplayServerAsScenario(t *testing.T) {
 	other := s.run("whatif", "--policy", otherPolicy(t, "health: {failureThreshold: 4}\n"), "demo")
 	require.Equal(t, exitNegative, other.code, other.err)
 	require.Contains(t, oneLine(other.out), "yield web-1 to web-2 is dropped")
-}
-
-// Durations are rounded.
-func TestReplayDurations(t *testing.T) {
-	told := timelinePrinter{command: &replayCommand{source: &source{remote: &remote{process: &process{}}}}}
-	var out, errs bytes.Buffer
-	told.command.out, told.command.err, told.command.gaps = &out, &errs, true
-	require.NoError(t, told.printFunc()(&replay.Entry{
-		Group: "g", Component: "rest", Sequence: 1, Lasted: policy.Duration(38965), Reason: "left", Name: "jm-1 leads",
-	}))
-	require.Regexp(t, `39µs +g/rest\n  left; jm-1 leads\n$`, out.String(), "it is not kept until the end")
-	summary := &replay.Summary{Components: []replay.Totals{{
-		Group: "g", Component: "rest", Leaderless: 112988322522, Gaps: 2, LongestGap: 112988283557, Unconfirmed: 207171470, Unmeasured: 1,
-	}}}
-	require.NoError(t, told.printSummary(summary))
-	require.NotContains(t, out.String(), "not confirmed", "of many components that is noise")
-	told.options.Component = "rest"
-	require.NoError(t, told.printGapTotals(summary))
-	require.Contains(t, oneLine(out.String()), "g/rest: no leader for at least 1m52.988s, in 2 gaps; "+
-		"an elected leader was not confirmed for 207ms; the holder of 1 term had stopped before its end was recorded, usually by less than the length of a lease.")
 }

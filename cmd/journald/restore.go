@@ -102,11 +102,3 @@ func restoreError(err error) error {
 	}
 	return importError(err)
 }
-
-// recordsUpTo counts the records of a journal, unless a restore has skipped sequences.
-func recordsUpTo(last uint64) string {
-	if last > journal.MinRestored {
-		return fmt.Sprintf("records up to %d", last)
-	}
-	return plural(last, "record")
-}

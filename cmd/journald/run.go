@@ -72,12 +72,6 @@ type holding struct {
 	will  will
 }
 
-// commandExit is the exit code of the user's command, which is passed on as it is.
-type commandExit int
-
-// Error implements error.
-func (c commandExit) Error() string { return "the command has ended with " + strconv.Itoa(int(c)) }
-
 // The codes of a shell for a command that can't be started.
 const (
 	exitCannotRun = 126

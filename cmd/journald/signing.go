@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
@@ -108,4 +109,10 @@ func (a *author) signEvent(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	return e.Encode()
+}
+
+// addSigningFlag adds --signing-key to a command that submits events.
+func (r *remote) addSigningFlag(c *cobra.Command) {
+	c.Flags().StringVar(&r.signingKey, "signing-key", r.env("JOURNALD_SIGNING_KEY"),
+		"sign with the key in `FILE` (JOURNALD_SIGNING_KEY)")
 }

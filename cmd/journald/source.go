@@ -15,6 +15,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/foreign"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -160,4 +162,20 @@ func (r *remote) explainExportError(ctx context.Context, err error, last uint64)
 		return err
 	}
 	return unreachableError(cause)
+}
+
+// openArchive returns the content of an archive as an exported file.
+func (p *process) openArchive(ctx context.Context, location string) (io.ReadCloser, error) {
+	file, err := segment.OpenExport(ctx, location, node.S3Options(&p.archiveSettings, p.env))
+	if err != nil {
+		return nil, openArchiveError(err)
+	}
+	return file, nil
+}
+
+func openArchiveError(err error) error {
+	if errors.Is(err, journal.ErrArchive) {
+		return unreachableError(err)
+	}
+	return usageError(err)
 }

@@ -17,8 +17,6 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/identity"
 )
 
-const notKnown = "not known"
-
 func newStatus(r *remote) *cobra.Command {
 	var format string
 	c := &cobra.Command{
@@ -45,11 +43,6 @@ func newStatus(r *remote) *cobra.Command {
 	}
 	addOutputFlag(c, &format)
 	return c
-}
-
-func (r *remote) status(ctx context.Context) (*api.Status, error) {
-	var status api.Status
-	return &status, r.get(ctx, "/v1/status", &status)
 }
 
 // findingsTimeout is short, since an instance that is cut off has no answer.
@@ -240,3 +233,46 @@ func formatBytes(n uint64) string {
 	}
 	return fmt.Sprintf("%.1f %s", size, units[0])
 }
+
+// archiveText returns the lines of `journald status` about the archive.
+func archiveText(a *api.Archive) string {
+	if a == nil {
+		return ""
+	}
+	text := notKnown
+	if a.Sequence != nil {
+		text = fmt.Sprintf("up to record %d", *a.Sequence)
+	}
+	if a.Lag != nil {
+		text += fmt.Sprintf(", %s behind", a.Lag)
+	}
+	if a.Cut > 0 {
+		text += fmt.Sprintf("; the only copy up to record %d", a.Cut)
+	}
+	if a.Location != "" {
+		text += "; in " + printable(a.Location)
+	}
+	if a.Fault != "" {
+		text += "\n          " + printable(a.Fault)
+	}
+	return "Archive:  " + text + "\n"
+}
+
+func receiverListing(receivers []api.Receiver) *listing {
+	name := func(r *api.Receiver) string { return r.Name }
+	return newListing(receivers, []column[api.Receiver]{
+		{header: "RECEIVER", cell: name},
+		{header: "KIND", cell: func(r *api.Receiver) string { return r.Kind }},
+		{header: "STATE", cell: func(r *api.Receiver) string {
+			if r.State != api.Failing && r.Skipped > 0 {
+				return r.State + ", but it has rejected " + plural(r.Skipped, "notification")
+			}
+			if r.State != api.Failing {
+				return r.State
+			}
+			return "failing since " + r.Since.UTC().Format(time.RFC3339) + ": " + r.Fault
+		}},
+	}, name)
+}
+
+const notKnown = "not known"

@@ -77,25 +77,6 @@ func (t *timelinePrinter) printElement(e *replay.Entry) error {
 	return writeJSON(t.command.out, e, "")
 }
 
-// entryTable formats rows with the sequence, the time and the description of a record. Its
-// value is the width of the first column.
-type entryTable int
-
-// entryTableFor returns a table with room for a sequence. They are long after a restore.
-func entryTableFor(sequence uint64) entryTable {
-	return entryTable(max(len("SEQUENCE"), len(strconv.FormatUint(sequence, 10))))
-}
-
-func (width entryTable) line(sequence, at, text string) string {
-	return fmt.Sprintf("%-*s  %-20s  %s\n", int(width), sequence, at, text)
-}
-
-// row returns the row of a record. The description is wrapped in its column.
-func (width entryTable) row(sequence uint64, at time.Time, text string) string {
-	indent := int(width) + len("  2006-01-02T15:04:05Z  ")
-	return width.line(strconv.FormatUint(sequence, 10), at.UTC().Format(time.RFC3339), wrapIndented(indent, printable(oneLine(text))))
-}
-
 // printRow prints a row of the table. The later rows are not known yet, so
 // one that needs more room begins with another header.
 func (t *timelinePrinter) printRow(e *replay.Entry) error {
@@ -315,12 +296,4 @@ func roundDuration(d policy.Duration) policy.Duration {
 		unit = time.Microsecond
 	}
 	return policy.Duration(time.Duration(d).Round(unit))
-}
-
-// plural returns a number with its noun.
-func plural[N int | uint64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -27,8 +27,6 @@ func newToken(p *process) *cobra.Command {
 	return c
 }
 
-func showHelp(c *cobra.Command, _ []string) error { return c.Help() }
-
 // newTokenCreate returns `journald token create`. The server's token file holds
 // only a name and a hash for each bearer token, so the token itself is printed
 // once and can't be recovered later.

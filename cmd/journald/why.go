@@ -150,6 +150,3 @@ func (w *whyCommand) print(answer *why.Answer) error {
 	}
 	return nil
 }
-
-// oneLine joins the lines of a text.
-func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/signal"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/internal/lib/redact"
+)
+
+// execute runs a command line, and returns its exit code.
+func execute(ctx context.Context, p *process, args []string) int {
+	// Errors may quote URLs that contain passwords.
+	p.err = redact.Writer{W: p.err}
+	parsed := false
+	root := newRoot(p, &parsed)
+	root.SetArgs(args)
+	called, err := root.ExecuteContextC(ctx)
+	if err != nil && !parsed {
+		err = usageError(fmt.Errorf("%w; see `%s --help`", err, called.CommandPath()))
+	}
+
+	code := exitCode(ctx, err)
+	// SIGTERM is the normal way to stop a daemon. Any other command that it
+	// ends has not finished its work, and must not report success.
+	if _, isPassedOn := errors.AsType[commandExit](err); isDaemon(called) && code == exitTerminated && !isPassedOn {
+		code = exitOK
+	}
+	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
+		fmt.Fprintln(p.err, "journald: "+strings.Map(hideControl, err.Error()))
+	}
+	return code
+}
+
+func isDaemon(c *cobra.Command) bool {
+	return c.Name() == "serve" || c.Name() == "agent" || c.Name() == "run"
+}
+
+// newRoot builds the command tree. cobra returns usage errors and failures of a
+// command alike. To tell them apart, *parsed is set once the flags and
+// arguments have been accepted.
+func newRoot(p *process, parsed *bool) *cobra.Command {
+	remote := &remote{process: p}
+	root := &cobra.Command{
+		Use:   "journald",
+		Short: "Record and publish the leaders of a distributed system",
+		Long: "journald records who leads each component of a distributed system, and shows the\n" +
+			"leaders in Kubernetes, ZooKeeper and NATS.",
+		Example: "  journald serve\n" +
+			"  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
+			"      lock.kind=lease lock.revision=1\n" +
+			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
+			"      address=http://web-1:8080\n" +
+			"  journald demo flink\n\n" +
+			"  journald get leaders demo/web                   who leads?\n" +
+			"  journald get leaders --at 2026-08-01T03:12:00Z  who led then?\n" +
+			"  journald why demo/web                           why?\n" +
+			"  journald replay --gaps --from -24h              was there always a leader?\n" +
+			"  journald proof 1204                             is this record unchanged?\n" +
+			"  journald verify --checkpoint kept.note          is the journal unchanged?\n" +
+			"  journald whatif --policy other.yaml             what if the policy differed?\n" +
+			"  journald replay --as-scenario demo --from -1h   write it as a scenario",
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          rejectUnknownCommand,
+		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			if !isDaemon(c) {
+				signal.Stop(p.hangups) // it ends with its terminal
+			}
+
+			// cobra would check for mutually exclusive flags only after this
+			// hook, too late to count as a usage error.
+			err := c.ValidateFlagGroups()
+			if err == nil && remote.timeout <= 0 {
+				err = fmt.Errorf("--timeout %s must be above 0", remote.timeout)
+			}
+			remote.server = remote.withSchemes(remote.server)
+			*parsed = err == nil
+			if *parsed {
+				printLocalTimes(p.err, c.Flags())
+			}
+			return err
+		},
+	}
+
+	p.version, p.revision = versions()
+	root.Version = p.version // enables --version
+	root.SetVersionTemplate(versionLine())
+	root.SetIn(p.in)
+	root.SetOut(p.out)
+	root.SetErr(p.err)
+	root.CompletionOptions.DisableDescriptions = true
+
+	addConnectionFlags(root, remote)
+	addSubcommands(p, root, remote)
+	addCompletion(root)
+	explainArguments(root)
+	wrapHelp(root)
+	return root
+}
+
+// addConnectionFlags adds the global flags that say how to reach the server.
+func addConnectionFlags(root *cobra.Command, remote *remote) {
+	flags := root.PersistentFlags()
+	flags.StringVar(&remote.server, "server",
+		firstNonEmpty(remote.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
+		"URL of the server, or several with commas (JOURNALD_SERVER)")
+	flags.StringVar(&remote.tokenFile, "token-file", remote.env("JOURNALD_TOKEN_FILE"),
+		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
+	flags.StringVar(&remote.caFile, "ca-file", remote.env("JOURNALD_CA_FILE"),
+		"PEM file with the CA of the server (JOURNALD_CA_FILE); default: those of the system")
+	flags.StringVar(&remote.certFile, "cert-file", remote.env("JOURNALD_CERT_FILE"),
+		"PEM file with a client certificate (JOURNALD_CERT_FILE)")
+	flags.StringVar(&remote.keyFile, "key-file", remote.env("JOURNALD_KEY_FILE"),
+		"PEM file with the key of --cert-file (JOURNALD_KEY_FILE)")
+	addDurationFlag(flags, &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
+}
+
+// addSubcommands adds all commands, grouped into the sections of the help.
+func addSubcommands(p *process, root *cobra.Command, remote *remote) {
+	root.AddGroup(
+		&cobra.Group{ID: "run", Title: "Run:"},
+		&cobra.Group{ID: "query", Title: "Query and publish:"},
+		&cobra.Group{ID: "audit", Title: "History and audit:"},
+		&cobra.Group{ID: "operate", Title: "Operate:"},
+		&cobra.Group{ID: "other", Title: "Other:"})
+	addCommands := func(group string, commands ...*cobra.Command) {
+		for _, c := range commands {
+			c.GroupID = group
+			root.AddCommand(c)
+		}
+	}
+
+	addCommands("run", newRun(remote))
+	addCommands("run", startCommands(remote)...)
+	addCommands("query", queryCommands(remote)...)
+	addCommands("audit", auditCommands(remote)...)
+	addCommands("operate", operateCommands(remote)...)
+	addCommands("other", setupCommands(remote)...)
+	addCommands("other", newVersion(p))
+
+	root.SetHelpCommandGroupID("other")
+	root.SetCompletionCommandGroupID("other")
+}
+
+// addCompletion adds cobra's `completion`. By itself that command answers an
+// unknown shell with its help, which a redirection would save as the script.
+func addCompletion(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	for _, c := range root.Commands() {
+		if c.Name() == "completion" {
+			c.Args = rejectUnknownCommand
+			c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
+		}
+	}
+}
+
+// wrapHelp wraps the help of a command and its subcommands at [helpWidth].
+// Names, examples and indented lines are unchanged.
+func wrapHelp(c *cobra.Command) {
+	if !c.HasParent() {
+		template := strings.ReplaceAll(c.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 80 ")
+		c.SetUsageTemplate(template)
+	}
+	c.Long = wrapText(c.Long, helpWidth)
+	for _, sub := range c.Commands() {
+		wrapHelp(sub)
+	}
+}
