@@ -14,7 +14,7 @@ import (
 )
 
 // From manyMoves components of a group on, a drain moves up to maxWave at once, and does not print their records.
-const manyMoves, maxWave = 32, 250
+const manyMoves, maxWave = 32, maxRequests
 
 // waveMove is the transfer of one component in a wave.
 type waveMove struct {

@@ -170,7 +170,7 @@ type problem struct {
 
 	// inputLines maps the index of each event in the request to its line in
 	// the input file. It is nil if the events did not come from a file.
-	inputLines []int
+	inputLines []int `json:"-"`
 }
 
 // Error returns the detail, or a list of all invalid fields.

@@ -255,7 +255,3 @@ func (e *exportCommand) resumeCommand() string {
 	}
 	return commandLine(append(args, "--server", e.server)...)
 }
-
-func isAlphanumeric(c rune) bool {
-	return '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
-}

@@ -63,7 +63,7 @@ func (p *replayCommand) asScenario(ctx context.Context) error {
 // a journald instance becomes the active one, since they affect every group.
 func (p *replayCommand) readGroup(ctx context.Context, group string) ([]journal.Record, error) {
 	var groupRecords []journal.Record
-	reader := p.ownPart(group)
+	reader := newOwnPart(p.source, group)
 	progress := p.newProgress("replay", reader.Last)
 	groupPrefix := strings.TrimSuffix(journal.Subjects(group), ">") // without the NATS wildcard
 	takeoverSubject := journal.Subject("_", "", "takeover")

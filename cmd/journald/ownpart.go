@@ -28,7 +28,7 @@ type ownPart struct {
 	group  string // the group that the command is about, or "" for all
 }
 
-func (s *source) ownPart(group string) *ownPart {
+func newOwnPart(s *source, group string) *ownPart {
 	return &ownPart{Reader: s.reader(), source: s, group: group}
 }
 

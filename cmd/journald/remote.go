@@ -34,6 +34,9 @@ const (
 	responseGrace = 2 * time.Second
 )
 
+// maxRequests is the most requests that a command has under way at once.
+const maxRequests = 250
+
 // remote is the HTTP client through which commands talk to a journald server.
 // Its settings come from flags. The errors of its methods are ready for the
 // user: they map to an exit code and, where possible, suggest a remedy.
@@ -69,7 +72,7 @@ type remote struct {
 func (r *remote) httpClient() (*http.Client, error) {
 	r.clientOnce.Do(func() {
 		transport := http.DefaultTransport.(*http.Transport).Clone()
-		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = maxWave, maxWave
+		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = maxRequests, maxRequests
 		r.client = &http.Client{Transport: transport}
 		files := tlsfile.Files{CA: r.caFile, Certificate: r.certFile, Key: r.keyFile}
 		if files == (tlsfile.Files{}) {

@@ -157,3 +157,7 @@ func hideControl(r rune) rune {
 func needsQuoting(c rune) bool {
 	return !strings.ContainsRune("-_./:=@%+,", c) && !isAlphanumeric(c)
 }
+
+func isAlphanumeric(c rune) bool {
+	return '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+}

@@ -72,7 +72,7 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 		return usageError(err)
 	}
 
-	reader := w.source.ownPart(group)
+	reader := newOwnPart(w.source, group)
 	progress := w.newProgress("whatif", reader.Last)
 	defer progress.clear()
 
