@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/util/cert"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -80,7 +81,7 @@ func TestServeWithTokens(t *testing.T) {
 		return call(t.Context(), "", nil, append([]string{"auth", "can-i", "--config", a.config, "--as", "token:bob"}, args...)...)
 	}
 	require.Equal(t, result{0, "yes, by the rule \"observer for token:bob in shop\"\n", ""}, can("read", "shop/web"))
-	require.Equal(t, exitNegative, can("order", "shop/web").code)
+	require.Equal(t, cli.ExitNegative, can("order", "shop/web").code)
 }
 
 // The agent's file has no TLS settings, and the agent has no client certificate.
@@ -97,7 +98,7 @@ func TestAgentWithHalfAKeyPair(t *testing.T) {
 	file, _ := agentFile(t, t.TempDir(), managedHooks)
 	for _, flag := range []string{"--cert-file", "--key-file"} {
 		r := call(t.Context(), "", nil, "agent", "--config", file, "--server", "https://127.0.0.1:1", flag, file)
-		require.Equal(t, exitUsage, r.code, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, r.err)
 		require.Contains(t, r.err, "a certificate and its key go together")
 	}
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -34,7 +34,7 @@ func (s *testServer) startAgent(file string, more ...string) *testAgent {
 	ctx, stop := context.WithCancelCause(s.t.Context())
 	b := &testAgent{stop, make(chan result, 1)}
 	go func() { b.ended <- call(ctx, "", s.environ, append([]string{"agent", "--config", file}, more...)...) }()
-	s.t.Cleanup(func() { b.end(errTerminated) })
+	s.t.Cleanup(func() { b.end(cli.ErrTerminated) })
 	return b
 }
 
@@ -78,7 +78,7 @@ func TestAgentStartsProcess(t *testing.T) {
 		a := s.startAgent(file, "--server", server)
 		awaitLine(t, log, "lead")
 		require.Contains(t, s.must("get", "leaders", "g/web"), "http://a")
-		r := a.end(errTerminated)
+		r := a.end(cli.ErrTerminated)
 		require.Zero(t, r.code, r.err)
 		text, err := os.ReadFile(log)
 		require.NoError(t, err)
@@ -120,8 +120,8 @@ func TestAgentAfterRecovery(t *testing.T) {
 		return s.run("transfer", "g/web", "--to", "a", "--reason", "it is well again", "--wait", "--timeout", "10s").code == 0
 	})
 	awaitLine(t, log, "stop\nlead\nstop\nlead")
-	require.Zero(t, b.end(errTerminated).code)
-	require.Zero(t, a.end(errTerminated).code)
+	require.Zero(t, b.end(cli.ErrTerminated).code)
+	require.Zero(t, a.end(cli.ErrTerminated).code)
 }
 
 // natsURL returns the URL for NATS clients.
@@ -142,9 +142,9 @@ func TestAgentDuringJournaldRestart(t *testing.T) {
 	file, log := agentFile(t, t.TempDir(), managedHooks)
 	a := s.startAgent(file)
 	awaitLine(t, log, "lead")
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 	again := serve(t, "--data", data, "--config", config, "--listen", strings.TrimPrefix(s.url, "http://"))
-	r := a.end(errTerminated)
+	r := a.end(cli.ErrTerminated)
 	require.Zero(t, r.code, r.err)
 	require.Contains(t, again.must("get", "events", "g", "--kind", "leave"), "shutdown")
 }
@@ -158,7 +158,7 @@ func TestAgentWithoutJournal(t *testing.T) {
 		file, log := agentFile(t, t.TempDir(), managedHooks)
 		a := s.startAgent(file, "--server", server)
 		awaitLine(t, log, "stop")
-		r := a.end(errTerminated)
+		r := a.end(cli.ErrTerminated)
 		require.Zero(t, r.code, r.err)
 	}
 }
@@ -173,8 +173,8 @@ func TestReplacedAgent(t *testing.T) {
 	b := s.startAgent(second)
 	r := <-a.ended
 	a.ended <- r
-	require.Zero(t, b.end(errTerminated).code)
-	require.Equal(t, exitConflict, r.code, r.err)
+	require.Zero(t, b.end(cli.ErrTerminated).code)
+	require.Equal(t, cli.ExitConflict, r.code, r.err)
 	require.Contains(t, r.err, "another process has joined by this name")
 }
 
@@ -197,14 +197,14 @@ hooks: {onYield: {command: [/bin/sh, -c, "echo yield $JOURNALD_SESSION to $JOURN
 	wait.For{Every: 50 * time.Millisecond}.Until(t, "a has yielded", func() bool {
 		return strings.Contains(s.must("get", "events", "g/web", "--kind", "revoke"), "reason=yielded")
 	})
-	require.Zero(t, a.end(errTerminated).code)
+	require.Zero(t, a.end(cli.ErrTerminated).code)
 }
 
 func TestAgentConfiguration(t *testing.T) {
 	example := call(t.Context(), "", nil, "agent", "--example")
 	require.Zero(t, example.code)
 	require.Contains(t, example.out, "onYield:")
-	require.Equal(t, exitUsage, call(t.Context(), "", nil, "agent").code)
+	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "agent").code)
 	file, _ := agentFile(t, t.TempDir(), managedHooks)
 	good := call(t.Context(), "", nil, "agent", "--check", "--config", file)
 	require.Equal(t, result{0, "", "The agent's configuration is valid: 1 check.\n"}, good)
@@ -213,9 +213,9 @@ func TestAgentConfiguration(t *testing.T) {
 	require.Contains(t, call(t.Context(), "", nil, "agent", "--check", "--config", bare).err, "Warning: without checks")
 	bad, _ := agentFile(t, t.TempDir(), "probe: {of: true}\n")
 	r := call(t.Context(), "", []string{"JOURNALD_AGENT_CONFIG=" + bad}, "agent", "--check")
-	require.Equal(t, exitUsage, r.code)
+	require.Equal(t, cli.ExitUsage, r.code)
 	require.Contains(t, r.err, `agent.yaml:6: probe.of: is not a known key; did you mean "off"?`)
 	r = call(t.Context(), "", nil, "agent", "--config", file, "--server", "ftp://x", "--check")
-	require.Equal(t, exitUsage, r.code)
+	require.Equal(t, cli.ExitUsage, r.code)
 	require.Contains(t, r.err, "server: is none of http://")
 }

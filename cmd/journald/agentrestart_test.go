@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -36,7 +37,7 @@ func restartingJournald(t *testing.T) *restartable {
 	args := []string{"--data", t.TempDir(), "--config", managedConfig(t), "--listen", addresses[0], "--nats-listen", addresses[1]}
 	r := &restartable{testServer: serve(t, args...)}
 	r.restart = func() {
-		require.Zero(t, r.end(errTerminated))
+		require.Zero(t, r.end(cli.ErrTerminated))
 		r.testServer = serve(t, args...)
 	}
 	return r
@@ -135,7 +136,7 @@ func TestAgentAfterRestarts(t *testing.T) {
 				wait.Until(t, "the term is released", func() bool {
 					return strings.Contains(r.must("get", "events", "g/web", "--kind", "release"), "reason=yielded")
 				})
-				require.Zero(t, a.end(errTerminated).code)
+				require.Zero(t, a.end(cli.ErrTerminated).code)
 			})
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -36,16 +37,16 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 		r := a.as(name+".token", args...)
 		require.Equal(t, code, r.code, "%v: %s%s", args, r.out, r.err)
 		shown.WriteString(r.out + r.err)
-		return oneLine(r.out + r.err)
+		return cli.OneLine(r.out + r.err)
 	}
 	rootKey, aliceKey := filepath.Join(a.dir, "root.key"), filepath.Join(a.dir, "alice.key")
 	rootPublic := run(0, "root", "auth", "keygen", "token:root", "--file", rootKey)
 	alicePublic := run(0, "alice", "auth", "keygen", "oidc:"+idp.Email, "--file", aliceKey)
-	require.Contains(t, run(exitUsage, "root", "auth", "keygen", "token:root", "--file", rootKey), "exists")
+	require.Contains(t, run(cli.ExitUsage, "root", "auth", "keygen", "token:root", "--file", rootKey), "exists")
 	require.Equal(t, "oidc:alice@example.org oidc-group:sre", run(0, "alice", "auth", "whoami"))
 	run(0, "root", "auth", "can-i", "order", "shop", "--config", a.config, "--as", "oidc:x", "--as-group", "sre")
 	run(0, "root", "auth", "can-i", "admin", "--config", a.config, "--as", "root")
-	require.Contains(t, run(exitUsage, "late", "get", "leaders"), "the token expired at")
+	require.Contains(t, run(cli.ExitUsage, "late", "get", "leaders"), "the token expired at")
 	wait.Until(t, "the group exists", func() bool { return strings.Contains(a.as("root.token", "get", "groups").out, "shop") })
 	run(0, "root", "publish", "grant", "shop/web", "candidate=web-1", "session=S1", "--signing-key", rootKey)
 	run(0, "root", "publish", "--signing-key", rootKey, "-f", a.write(t, "events.jsonl",
@@ -53,15 +54,15 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 {"specversion":"1.0","id":"1","source":"a","type":"leadership.grant.v1","subject":"bank/db","data":{"candidate":"a","session":"S"}}`))
 
 	pause := func() string {
-		words := strings.Fields(run(exitConflict, "root", "pause", "shop", "--reason", "cables", "--for", "2h", "--signing-key", rootKey))
+		words := strings.Fields(run(cli.ExitConflict, "root", "pause", "shop", "--reason", "cables", "--for", "2h", "--signing-key", rootKey))
 		return words[len(words)-1] // of "journald approve SEQUENCE"
 	}
-	run(exitUsage, "guest", "pause", "shop", "--reason", "x")
+	run(cli.ExitUsage, "guest", "pause", "shop", "--reason", "x")
 	run(0, "alice", "reject", pause(), "--reason", "not yet")
 	order := pause()
 	require.Regexp(t, "DETAILS "+order+` pause shop token:root \S+ reason="cables" until=`, run(0, "alice", "approve"))
-	require.Contains(t, run(exitNegative, "root", "approve", order), "a second identity must approve it")
-	require.Contains(t, run(exitUsage, "alice", "approve", order, "--signing-key", rootKey), "but the sender is oidc:alice")
+	require.Contains(t, run(cli.ExitNegative, "root", "approve", order), "a second identity must approve it")
+	require.Contains(t, run(cli.ExitUsage, "alice", "approve", order, "--signing-key", rootKey), "but the sender is oidc:alice")
 	run(0, "alice", "approve", order, "--dry-run")
 	run(0, "alice", "approve", order, "--signing-key", aliceKey)
 	require.Equal(t, "No order is pending.", run(0, "alice", "approve"))
@@ -80,9 +81,9 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 		return run(code, "root", "verify", "--file", file, "--authors", a.write(t, "authors", authors))
 	}
 	require.Contains(t, verify(0, "\uFEFF# team\r\n"+rootPublic+"\r\n\r\n"+alicePublic), "6 records signed")
-	require.Contains(t, verify(exitNegative, rootPublic), "not trusted: oidc:alice")
-	require.Contains(t, verify(exitUsage, "\n"), "has no public key")
-	require.Contains(t, run(exitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is not a public key")
+	require.Contains(t, verify(cli.ExitNegative, rootPublic), "not trusted: oidc:alice")
+	require.Contains(t, verify(cli.ExitUsage, "\n"), "has no public key")
+	require.Contains(t, run(cli.ExitUsage, "root", "verify", "--authors", rootKey), "root.key:1 is not a public key")
 
 	run(0, "root", "config", "show", "--config", a.config)
 	metrics := a.signInAndGet(t, "/metrics")
@@ -118,6 +119,6 @@ func TestClaimedSenders(t *testing.T) {
 	require.Zero(t, s.run("publish", "grant", "shop/web", "candidate=web-1", "session=S1").code)
 	require.Zero(t, s.run("pause", "shop", "--reason", "x", "--actor", "bob").code)
 	require.Contains(t, s.run("history", "shop/web", "-o", "wide").out, "claimed by candidate/web-1")
-	require.Contains(t, oneLine(s.run("why", "shop/web").out), "(claimed by bob)")
-	require.Contains(t, oneLine(s.run("replay").out), "(claimed by bob)")
+	require.Contains(t, cli.OneLine(s.run("why", "shop/web").out), "(claimed by bob)")
+	require.Contains(t, cli.OneLine(s.run("replay").out), "(claimed by bob)")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -39,10 +40,10 @@ auth:
 		func(c *x509.Certificate) { c.NotBefore = time.Now().Add(5 * time.Minute) },
 	} {
 		r := get(ca.Issue("web", spiffe, change))
-		require.Equal(t, exitUnreachable, r.code)
+		require.Equal(t, cli.ExitUnreachable, r.code)
 		require.Contains(t, r.err, "--cert-file is valid from")
 	}
-	require.Equal(t, exitUnreachable, get(testenv.NewAuthority(t).Issue("web", spiffe)).code, "forged")
+	require.Equal(t, cli.ExitUnreachable, get(testenv.NewAuthority(t).Issue("web", spiffe)).code, "forged")
 	require.Contains(t, get(valid, key).err, "does not match")
 	require.Contains(t, get(ca.Issue("web")).err, "certificate:web lacks the right read")
 	require.Zero(t, get(valid, validKey).code)
@@ -53,7 +54,7 @@ auth:
 	require.Contains(t, get(valid, validKey).err, "read the certificate")
 
 	require.Contains(t, s.run("get", "leaders", "--server", strings.Replace(s.url, "https", "http", 1)).err, "use --server https://")
-	client, err := (&remote{caFile: ca.File}).httpClient()
+	client, err := (&cli.Remote{CAFile: ca.File}).HTTPClient()
 	require.NoError(t, err)
 	response, err := client.Get(s.url + "/livez")
 	require.NoError(t, err)

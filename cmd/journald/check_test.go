@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -34,15 +35,15 @@ func TestCheck(t *testing.T) {
 			t.Helper()
 			wait.Until(t, fmt.Sprint("check exits with ", code), func() bool { return s.run("check", "demo").code == code })
 		}
-		becomes(checkWarning)
+		becomes(query.CheckWarning)
 		r := s.run("check", "demo")
 		require.Regexp(t, `^WARNING - OverlappingTerms of demo/web: .+\n$`, r.out)
 
 		s.must("publish", "revoke", "demo/web", "session=S2", "reason=lost")
-		becomes(checkCritical)
+		becomes(query.CheckCritical)
 		r = s.run("check", "--format", "nagios")
 		require.Regexp(t, `^JOURNALD CRITICAL - NoLeader of demo/web: [^|]+ \(and 1 more\) \| components=1 led=0 alerts=2\ncritical: NoLeader`, r.out)
-		var said checkReport
+		var said query.CheckReport
 		require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
 		require.Equal(t, "critical", said.State)
 		require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
@@ -74,7 +75,7 @@ func TestCheckForcedTransfer(t *testing.T) {
 	s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2")
 	s.must("publish", "confirm", "demo/web", "candidate=web-2", "session=S2", "address=http://web-2", "--wait", "published")
 	r := s.run("check", "demo")
-	require.Equal(t, checkWarning, r.code, r.out)
+	require.Equal(t, query.CheckWarning, r.code, r.out)
 	require.Contains(t, r.out, "ForcedTransfer of demo/web: web-2 fails its health checks, and leads by a forced transfer\n")
 }
 
@@ -87,11 +88,11 @@ func TestCheckUnknown(t *testing.T) {
 		{"check", "--format", "xml"}, {"check", "a", "b"}, {"check", "--nonsense"},
 	} {
 		r := s.run(args...)
-		require.Equal(t, checkUnknown, r.code, "%v: %s%s", args, r.out, r.err)
+		require.Equal(t, query.CheckUnknown, r.code, "%v: %s%s", args, r.out, r.err)
 		require.NotEmpty(t, r.out+r.err)
 	}
 	away := s.run("check", "--server", "http://127.0.0.1:1")
-	require.Equal(t, checkCritical, away.code, away.out)
+	require.Equal(t, query.CheckCritical, away.code, away.out)
 	require.Contains(t, away.out, "CRITICAL - journald: can't reach journald at http://127.0.0.1:1")
 }
 
@@ -133,7 +134,7 @@ func TestCheckOfAStartingServer(t *testing.T) {
 	startup.WaitFor("a majority")
 
 	r := call(t.Context(), "", nil, "check", "--server", "http://"+listener.Addr().String())
-	require.Equal(t, result{checkCritical, "CRITICAL - journald: starting, and waiting for a majority\n", ""}, r)
+	require.Equal(t, result{query.CheckCritical, "CRITICAL - journald: starting, and waiting for a majority\n", ""}, r)
 }
 
 func TestCheckWhenNobodyCouldBeElected(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 func TestPublishFile(t *testing.T) {
@@ -27,14 +29,14 @@ func TestPublishFile(t *testing.T) {
 	require.NoError(t, os.WriteFile(name, []byte(events.String()), 0o600))
 	require.Equal(t, 1200, strings.Count(s.must("publish", "-f", name, "-o", "jsonl"), "\n"))
 	r := call(t.Context(), "\n"+events.String()+"{}\n", s.environ, "publish", "-f", "-", "-o", "name")
-	require.Equal(t, exitUsage, r.code)
+	require.Equal(t, cli.ExitUsage, r.code)
 	require.Equal(t, 1000, strings.Count(r.out, "\n"))
 	require.Contains(t, r.err, "tail -n +1002", "an empty line counts")
 	require.Contains(t, r.err, "line 1202: kind")
 
 	unknown := `{"kind":"ready","group":"g","component":"c0","session":"nobody's","ready":true}` + "\n"
 	r = call(t.Context(), unknown+events.String(), s.environ, "publish", "-f", "-", "-o", "name", "--wait", "applied")
-	require.Equal(t, exitConflict, r.code, "not all had force")
+	require.Equal(t, cli.ExitConflict, r.code, "not all had force")
 	require.Equal(t, 1201, strings.Count(r.out, "\n"), "and all were sent")
 
 	require.Equal(t, 1200, strings.Count(s.must("get", "leaders", "g", "-o", "name"), "\n"), "several pages have the group")

@@ -20,6 +20,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
@@ -35,7 +36,7 @@ type result struct {
 // call runs a command line in this process.
 func call(ctx context.Context, stdin string, environ []string, args ...string) result {
 	var out, err bytes.Buffer
-	p := &process{in: strings.NewReader(stdin), out: &out, err: &err, environ: environ}
+	p := &cli.Process{In: strings.NewReader(stdin), Out: &out, Err: &err, Environ: environ}
 	code := execute(ctx, p, args)
 	return result{code, out.String(), err.String()}
 }
@@ -63,7 +64,7 @@ func serveSealing(t *testing.T, within time.Duration, args ...string) *testServe
 	ctx, stop := context.WithCancelCause(t.Context())
 	s := &testServer{t: t, stop: stop, hangups: make(chan os.Signal), ended: make(chan int, 1), log: &testenv.LogBuffer{}}
 	reader, writer := io.Pipe()
-	p := &process{in: strings.NewReader(""), out: io.Discard, err: writer, hangups: s.hangups, sealInterval: within}
+	p := &cli.Process{In: strings.NewReader(""), Out: io.Discard, Err: writer, Hangups: s.hangups, SealInterval: within}
 	args = append([]string{"serve", "--listen", "127.0.0.1:0", "--data", t.TempDir()}, args...) // a later --data overrides this one
 	go func() {
 		s.ended <- execute(ctx, p, args)
@@ -91,7 +92,7 @@ func serveSealing(t *testing.T, within time.Duration, args ...string) *testServe
 	}
 	require.NotEmpty(t, s.url, s.log)
 	s.environ = []string{"JOURNALD_SERVER=" + s.url, "USER=alice"}
-	t.Cleanup(func() { s.end(errTerminated) })
+	t.Cleanup(func() { s.end(cli.ErrTerminated) })
 	s.awaitText("/readyz?verbose", "this instance acts") // the takeover is recorded only then
 	return s
 }
@@ -274,7 +275,7 @@ func TestExitCodes(t *testing.T) {
 			r := s.run(c.args...)
 			require.Equal(t, c.code, r.code, r.err)
 			require.Contains(t, r.err, c.says)
-			if c.code == exitUsage {
+			if c.code == cli.ExitUsage {
 				require.Empty(t, r.out, "what goes wrong is not said on standard output")
 			}
 		})
@@ -288,17 +289,17 @@ func TestTimeout(t *testing.T) {
 			<-r.Context().Done()
 		}))
 		r := call(t.Context(), "", nil, "get", "leaders", "--server", hanging.URL, "--timeout", "50ms")
-		require.Equal(t, exitTimeout, r.code)
+		require.Equal(t, cli.ExitTimeout, r.code)
 		require.Contains(t, r.err, "--timeout sets a longer time")
 		grant := []string{"publish", "grant", "a/b", "candidate=x", "session=S", "--id", "7", "--server"}
 		r = call(t.Context(), "", nil, append(grant, hanging.URL, "--timeout", "50ms")...)
-		require.Equal(t, exitTimeout, r.code)
+		require.Equal(t, cli.ExitTimeout, r.code)
 		require.Contains(t, r.err, "repeated safely with --id 7")
 		r = call(t.Context(), "", nil, append(grant, "http://127.0.0.1:1")...)
-		require.Equal(t, exitUnreachable, r.code)
+		require.Equal(t, cli.ExitUnreachable, r.code)
 		require.NotContains(t, r.err, "may be stored", "nothing was sent")
 		r = call(t.Context(), "", nil, "get", "leaders", "--timeout", "0s")
-		require.Equal(t, exitUsage, r.code)
+		require.Equal(t, cli.ExitUsage, r.code)
 	})
 }
 
@@ -310,7 +311,7 @@ func TestServerIsNotJournald(t *testing.T) {
 		}))
 		r := call(t.Context(), "", nil, "get", "leaders", "--server", stranger.URL)
 		stranger.Close()
-		require.Equal(t, exitUnreachable, r.code, r.err)
+		require.Equal(t, cli.ExitUnreachable, r.code, r.err)
 	}
 }
 
@@ -319,7 +320,7 @@ func TestInterrupted(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	ctx, cancel := context.WithCancelCause(t.Context())
 	reader, writer := io.Pipe()
-	p := &process{in: strings.NewReader(""), out: writer, err: io.Discard, environ: s.environ}
+	p := &cli.Process{In: strings.NewReader(""), Out: writer, Err: io.Discard, Environ: s.environ}
 	ended := make(chan int, 1)
 	go func() { ended <- execute(ctx, p, []string{"get", "leaders", "-w", "-o", "jsonl"}) }()
 	lines := bufio.NewReader(reader)
@@ -333,9 +334,9 @@ func TestInterrupted(t *testing.T) {
 		}
 		s.must("publish", "grant", "demo/other", "candidate=web-1", "session=S1") // the watch continues after other events
 	}
-	cancel(errInterrupted)
+	cancel(cli.ErrInterrupted)
 	go func() { _, _ = io.Copy(io.Discard, reader) }()
-	require.Equal(t, exitInterrupted, <-ended)
+	require.Equal(t, cli.ExitInterrupted, <-ended)
 }
 
 // After Ctrl-C no command prints an error, whether the answer has begun or not.
@@ -366,9 +367,9 @@ func TestInterruptedRequests(t *testing.T) {
 				ended <- call(ctx, "", nil, append(strings.Fields(line), "--server", server, "--timeout", "1h")...)
 			}()
 			<-asked
-			cancel(errInterrupted)
+			cancel(cli.ErrInterrupted)
 			r := <-ended
-			require.Equal(t, exitInterrupted, r.code, line)
+			require.Equal(t, cli.ExitInterrupted, r.code, line)
 			require.NotContains(t, r.out+r.err, "context canceled", line)
 			if strings.HasPrefix(line, "publish") || strings.HasPrefix(line, "pause") {
 				require.Contains(t, r.err, "repeated safely with --id 7", line)
@@ -383,9 +384,9 @@ func TestWatchedTable(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	ctx, cancel := context.WithCancelCause(t.Context())
-	defer cancel(errInterrupted)
+	defer cancel(cli.ErrInterrupted)
 	reader, writer := io.Pipe()
-	p := &process{in: strings.NewReader(""), out: writer, err: io.Discard, environ: s.environ}
+	p := &cli.Process{In: strings.NewReader(""), Out: writer, Err: io.Discard, Environ: s.environ}
 	go func() {
 		writer.CloseWithError(fmt.Errorf("exit code %d", execute(ctx, p, []string{"get", "leaders", "-w"})))
 	}()
@@ -409,10 +410,10 @@ func TestTermination(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, "--data", dir)
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
-	require.Equal(t, exitOK, s.end(errTerminated))
+	require.Equal(t, cli.ExitOK, s.end(cli.ErrTerminated))
 	again := serve(t, "--data", dir)
 	require.Contains(t, again.must("get", "leaders"), "web-1", "what was acknowledged is there")
-	require.Equal(t, exitInterrupted, again.end(errInterrupted))
+	require.Equal(t, cli.ExitInterrupted, again.end(cli.ErrInterrupted))
 }
 
 // Files with a byte order mark are read, and so are those in UTF-16.
@@ -474,11 +475,11 @@ func TestConfigCommands(t *testing.T) {
 	require.Equal(t, r, call(t.Context(), "", nil, "config", "validate", name))
 	require.Contains(t, call(t.Context(), "", nil, "config", "show", name).out, "journald.yaml:")
 	twice := call(t.Context(), "", nil, "config", "validate", name, "--config", "other.yaml")
-	require.Equal(t, exitUsage, twice.code)
+	require.Equal(t, cli.ExitUsage, twice.code)
 	require.Contains(t, twice.err, "are two files; use one of them")
 	require.NoError(t, os.WriteFile(name, []byte("groups: [{name: g, targets: [{name: t, kind: k8s/confgmap}]}]"), 0o600))
 	r = call(t.Context(), "", nil, "config", "validate", "--config", name)
-	require.Equal(t, exitUsage, r.code)
+	require.Equal(t, cli.ExitUsage, r.code)
 	require.Contains(t, r.err, "k8s/configmap")
 
 	require.NoError(t, os.WriteFile(name, []byte(`
@@ -490,7 +491,7 @@ groups:
   - {name: b, kind: k8s/configmap, layout: flink, namespace: flink, object: b-cluster-config-map, guarded: true}
 `), 0o600))
 	r = call(t.Context(), "", nil, "config", "validate", "--config", name)
-	require.Equal(t, exitUsage, r.code, r.err)
+	require.Equal(t, cli.ExitUsage, r.code, r.err)
 	require.Contains(t, r.err, "Warning: journald.yaml:4: groups[0].policy.onErase: restore acts as alert")
 	require.Contains(t, r.err, "target b is another Flink cluster than target a")
 }
@@ -502,7 +503,7 @@ func TestCompletion(t *testing.T) {
 	require.Contains(t, s.must("__complete", "publish", ""), "confirm\n")
 	require.Contains(t, s.must("__complete", "get", "leaders", "demo/"), "demo/web\n")
 	require.Contains(t, s.must("completion", "bash"), "journald")
-	require.Equal(t, exitUsage, s.run("completion", "tcsh").code)
+	require.Equal(t, cli.ExitUsage, s.run("completion", "tcsh").code)
 	began := time.Now()
 	r := call(t.Context(), "", nil, "__complete", "describe", "", "--server", "http://127.0.0.1:1")
 	require.Zero(t, r.code)
@@ -534,7 +535,7 @@ func TestTargetWithoutCluster(t *testing.T) {
 		r = s.run(append(confirm, "--wait", "published", "--timeout", "50ms")...)
 		return strings.Contains(r.out, "applied")
 	}, &r)
-	require.Equal(t, exitTimeout, r.code, r.err)
+	require.Equal(t, cli.ExitTimeout, r.code, r.err)
 	require.Contains(t, r.err, "the events are stored")
 }
 
@@ -548,7 +549,7 @@ func TestDemo(t *testing.T) {
 	for line := range strings.Lines(r.out) {
 		require.LessOrEqual(t, len(line), 81, line)
 	}
-	require.Equal(t, exitUsage, call(t.Context(), "", nil, "demo", "nothing").code)
+	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "demo", "nothing").code)
 }
 
 func TestScenarios(t *testing.T) {
@@ -561,18 +562,18 @@ func TestScenarios(t *testing.T) {
 	}
 	good := write("good", "granted")
 	r := call(t.Context(), "", nil, "test", good)
-	require.Equal(t, exitOK, r.code, r.err)
+	require.Equal(t, cli.ExitOK, r.code, r.err)
 	require.Contains(t, r.out, "ok    "+good)
 	require.Contains(t, call(t.Context(), "", nil, "test", "-v", good).out, "takeover")
 	write("wrong", "confirmed")
 	r = call(t.Context(), "", nil, "test", dir)
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.out, "ok    "+good)
 	require.Contains(t, r.out, "step 2")
 	require.Contains(t, r.err, "1 of 2 scenarios failed")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "bad.yaml"), []byte("name: bad\nstep: []\n"), 0o600))
 	r = call(t.Context(), "", nil, "test", dir)
-	require.Equal(t, exitUsage, r.code, "it does not keep the others from being run")
+	require.Equal(t, cli.ExitUsage, r.code, "it does not keep the others from being run")
 	require.Contains(t, r.out, "ERROR "+filepath.Join(dir, "bad.yaml")+`: step: is an unknown key; did you mean "steps"?`)
 	require.Contains(t, r.out, "ok    "+good)
 	require.Contains(t, r.err, "1 of 3 scenarios are invalid, and 1 failed")
@@ -581,7 +582,7 @@ func TestScenarios(t *testing.T) {
 			"--kubeconfig", "/none", good}, {},
 	} {
 		r = call(t.Context(), "", nil, append([]string{"test"}, args...)...)
-		require.Equal(t, exitUsage, r.code, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, r.err)
 		require.NotEmpty(t, r.err)
 	}
 }

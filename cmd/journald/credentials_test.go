@@ -17,6 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/start"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
@@ -90,7 +92,7 @@ func TestRotationCostsNoLease(t *testing.T) {
 			wait.Until(t, "the check is reported", func() bool {
 				return strings.Contains(n.run("get", "candidates", "g", "-o", "json").out, disk)
 			}, n.log)
-			r := agent.end(errTerminated)
+			r := agent.end(cli.ErrTerminated)
 			require.Zero(t, r.code, r.err)
 		})
 	}
@@ -132,7 +134,7 @@ func TestRemovedAuthorityEndsOpenConnections(t *testing.T) {
 		require.Equal(t, http.StatusRequestTimeout, status, "released clients give up at a 401")
 		require.Contains(t, problem, "stale-connection")
 		wait.Until(t, "the connection is closed, and a new one is refused", func() bool {
-			return readiness(t.Context(), client, n.url, time.Minute) == 0
+			return cli.Readiness(t.Context(), client, n.url, time.Minute) == 0
 		})
 	}
 }
@@ -202,7 +204,7 @@ func TestWelcomeOfASecuredServer(t *testing.T) {
 	require.Zero(t, r.code, r.err)
 
 	named := &x509.Certificate{DNSNames: []string{"*.example.org", "journald.example.org"}}
-	require.Equal(t, "journald.example.org:8086", addressInCertificate("[::]:8086", named))
+	require.Equal(t, "journald.example.org:8086", start.AddressInCertificate("[::]:8086", named))
 }
 
 func TestAgentWithTheTokenOfAnother(t *testing.T) {
@@ -250,7 +252,7 @@ auth:
 	first.await("/readyz") // looks at the files
 	status, page := fetch(t, browser, http.MethodGet, first.url+"/")
 	require.Equal(t, http.StatusOK, status, page)
-	require.Zero(t, first.end(errTerminated))
+	require.Zero(t, first.end(cli.ErrTerminated))
 
 	second := serve(t, "--config", config, "--instance", "second")
 	_, identity := fetch(t, browser, http.MethodGet, second.url+"/v1/identity")

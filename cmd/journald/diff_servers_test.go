@@ -11,6 +11,7 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
@@ -49,13 +50,13 @@ func TestDiffOfZooKeeper(t *testing.T) {
 			require.Fail(t, "it is not repaired")
 		}
 	}
-	require.Equal(t, exitOK, s.run("diff").code)
+	require.Equal(t, cli.ExitOK, s.run("diff").code)
 
 	_, err = direct.Multi(&gozk.DeleteRequest{Path: node, Version: -1},
 		&gozk.CreateRequest{Path: node, Data: []byte{0xff}, Acl: gozk.WorldACL(gozk.PermRead | gozk.PermAdmin)})
 	require.NoError(t, err)
 	r := s.run("diff")
-	require.Equal(t, exitNegative, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 	require.Regexp(t, `g/web +latch +differs +other-leader +\S+ +http://x`, r.out)
 	require.Contains(t, r.err, "1 of 2 differ, 0 can't be read.")
 
@@ -63,5 +64,5 @@ func TestDiffOfZooKeeper(t *testing.T) {
 	require.NoError(t, err)
 	_, err = direct.Set(node, []byte("http://x"), -1)
 	require.NoError(t, err)
-	require.Equal(t, exitOK, s.run("diff").code)
+	require.Equal(t, cli.ExitOK, s.run("diff").code)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/view/compare"
 )
@@ -19,10 +20,10 @@ func TestDiffWithoutComponents(t *testing.T) {
 	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	require.Equal(t, result{0, "", "Nothing to compare: there is no component yet.\n"}, s.run("diff"))
-	require.Equal(t, exitNegative, s.run("diff", "none").code)
-	require.Equal(t, exitUsage, s.run("diff", "a", "b").code)
-	require.Equal(t, exitUsage, s.run("diff", "-o", "xml").code)
-	require.Equal(t, exitUnreachable, s.run("diff", "--server", "http://127.0.0.1:1").code)
+	require.Equal(t, cli.ExitNegative, s.run("diff", "none").code)
+	require.Equal(t, cli.ExitUsage, s.run("diff", "a", "b").code)
+	require.Equal(t, cli.ExitUsage, s.run("diff", "-o", "xml").code)
+	require.Equal(t, cli.ExitUnreachable, s.run("diff", "--server", "http://127.0.0.1:1").code)
 }
 
 // write changes a key of the bucket for leaders, like another program. It needs
@@ -54,17 +55,17 @@ func TestDiffOfForeignWrite(t *testing.T) {
 
 	s.write("demo.web", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":{"session":"S9","address":"http://y\u001b[2J"}}`)
 	r := s.run("diff")
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Regexp(t, `^COMPONENT +TARGET +STATE +REASON +SHOWS +MUST SHOW +OUT FOR\n`+
 		`demo/web +kv +differs +other-leader +http://y\?\[2J +http://x +-\n$`, r.out)
 	require.Contains(t, r.err, "demo/web at kv: it shows http://y?[2J (session S9), expected is http://x (session S1, candidate x) of record ")
 	require.Contains(t, r.err, "It is written at the next change of the component")
 	require.True(t, strings.HasSuffix(r.err, "1 of 2 differ, 0 can't be read.\n"), r.err)
 	require.Contains(t, s.run("diff", "--all").out, "demo/api")
-	require.Equal(t, exitOK, s.run("diff", "demo/api").code)
+	require.Equal(t, cli.ExitOK, s.run("diff", "demo/api").code)
 
 	r = s.run("diff", "-o", "json")
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	var rows []api.DiffRow
 	require.NoError(t, json.Unmarshal([]byte(r.out), &rows))
 	require.Len(t, rows, 1)
@@ -94,7 +95,7 @@ func serveWithoutCluster(t *testing.T) *testServer {
 func TestDiffWithoutCluster(t *testing.T) {
 	t.Parallel()
 	r := serveWithoutCluster(t).run("diff")
-	require.Equal(t, exitUnreachable, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitUnreachable, r.code, r.out+r.err)
 	require.Regexp(t, `g/web +cm +unreachable +- +\? +nobody`, r.out)
 	require.Contains(t, r.err, "it can't be read: kubernetes.kubeconfig: there is no file /none/kubeconfig")
 	require.Contains(t, r.err, "0 of 2 differ, 1 can't be read.")

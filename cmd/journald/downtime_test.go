@@ -11,6 +11,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
@@ -125,7 +127,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			require.Equal(t, []time.Time{since, until}, []time.Time{terms[1].Ended, terms[0].Since})
 
 			gaps := p.run("replay", "--gaps", "-o", "json")
-			require.Equal(t, exitNegative, gaps.code)
+			require.Equal(t, cli.ExitNegative, gaps.code)
 			var replayed struct {
 				Entries []struct {
 					Since  time.Time       `json:"since"`
@@ -137,9 +139,9 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 			require.Equal(t, since, replayed.Entries[0].Since)
 			require.EqualValues(t, 18*time.Second, replayed.Entries[0].Lasted)
 
-			require.Contains(t, oneLine(p.run("replay", "--gaps").out), "ns/lock: no leader for 18s in total, in 1 gap.")
-			require.Contains(t, oneLine(p.must("why", "ns/lock")), "Nobody led for 18 s")
-			require.Equal(t, "18", oneLine(p.must("why", "ns/lock", "-o", "jsonpath={.downtimeSeconds}")))
+			require.Contains(t, cli.OneLine(p.run("replay", "--gaps").out), "ns/lock: no leader for 18s in total, in 1 gap.")
+			require.Contains(t, cli.OneLine(p.must("why", "ns/lock")), "Nobody led for 18 s")
+			require.Equal(t, "18", cli.OneLine(p.must("why", "ns/lock", "-o", "jsonpath={.downtimeSeconds}")))
 			p.awaitText("/metrics", `journald_leaderless_seconds_total{component="lock",group="ns"} 18`+"\n")
 			p.awaitText("/v1/timeline?from="+p.at(0), fmt.Sprintf(`"gaps":[{"since":%q,"until":%q}]`, p.at(10), p.at(28)))
 		})
@@ -166,14 +168,14 @@ func TestEndsOfElections(t *testing.T) {
 		alert string
 		code  int
 	}{
-		"lapsed":    {"NoLeader", checkCritical},
-		"abandoned": {"LockAbandoned", checkWarning},
-		"released":  {"", checkWarning},
+		"lapsed":    {"NoLeader", query.CheckCritical},
+		"abandoned": {"LockAbandoned", query.CheckWarning},
+		"released":  {"", query.CheckWarning},
 	} {
 		virtual.Run(t, end, func(t *testing.T) {
 			p := newPast(t)
 			p.lead(byObserver, 0, "a", "1")
-			require.Equal(t, exitConflict, p.run("forget", "ns/lock").code, "it has a leader")
+			require.Equal(t, cli.ExitConflict, p.run("forget", "ns/lock").code, "it has a leader")
 			require.Contains(t, p.run("pause", "ns", "--reason", "x").err, "only")
 
 			p.lapse(10, 25, "1", end)
@@ -208,7 +210,7 @@ func TestCheckWarnsBeforeFailover(t *testing.T) {
 		s.must("publish", "health", "g", "candidate=b", "incarnation=1", "check=disk", "status=fail", "reason=full", fmt.Sprint("run=", run+1))
 	}
 	check := s.run("check")
-	require.Equal(t, checkWarning, check.code)
+	require.Equal(t, query.CheckWarning, check.code)
 	require.Contains(t, check.out, "b can't take over: disk: full")
 }
 
@@ -231,8 +233,8 @@ func TestBlindObserverIsNoAllClear(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, text, 0o600))
 	s := serve(t, "--data", t.TempDir(), "--config", file)
 	s.awaitText("/v1/status", `"state":"blind"`)
-	require.Equal(t, checkWarning, s.run("check").code)
-	require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
+	require.Equal(t, query.CheckWarning, s.run("check").code)
+	require.Equal(t, cli.ExitUnknown, s.run("replay", "--gaps").code)
 }
 
 // Nobody joins for a Flink job, and an observer may record its term before the JobManager does.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -29,7 +30,7 @@ func TestDrainOfAHostThatIsOff(t *testing.T) {
 		}
 	}
 	var c api.Component
-	require.NoError(t, journald.NewClient().Get(t.Context(), s.url+componentPath("silent", "c"), &c))
+	require.NoError(t, journald.NewClient().Get(t.Context(), s.url+cli.ComponentPath("silent", "c"), &c))
 	s.must("publish", "confirm", "silent/c", "candidate=c@one", "address=one", "attempt=1", "session="+c.Term.Session)
 	drain := []string{"drain", "--host", "one", "--off", "--reason", "unplugged", "--actor", "alice", "--group"}
 	require.Contains(t, s.must(append(drain, "silent", "--dry-run")...), "release")

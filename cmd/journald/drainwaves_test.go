@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/cmd/journald/internal/operate"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -18,10 +19,10 @@ import (
 func TestDrainInWaves(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	var components []string
-	for i := range manyMoves + 1 {
+	for i := range operate.ManyMoves + 1 {
 		components = append(components, fmt.Sprint("c", i))
 	}
-	leads := make(chan string, 4*manyMoves)
+	leads := make(chan string, 4*operate.ManyMoves)
 	run := func(name string, components []string) {
 		logger, ended := slog.New(slog.DiscardHandler), make(chan error, 1)
 		c, err := client.Open(t.Context(), client.Options{Server: s.url, Group: "g", Logger: logger})
@@ -40,12 +41,12 @@ func TestDrainInWaves(t *testing.T) {
 	for range components {
 		wait.Receive(t, "a term begins", leads)
 	}
-	run("new", components[:manyMoves])
+	run("new", components[:operate.ManyMoves])
 	wait.Until(t, "the standby has joined", func() bool { return strings.Contains(s.must("get", "candidates"), "new") })
 
-	require.Equal(t, manyMoves, strings.Count(s.run("drain", "old", "--reason", "test", "--dry-run").out, " new "))
+	require.Equal(t, operate.ManyMoves, strings.Count(s.run("drain", "old", "--reason", "test", "--dry-run").out, " new "))
 	r := s.run("drain", "old", "--reason", "test")
 	require.Equal(t, 1, r.code, r.err)
-	require.Equal(t, manyMoves, strings.Count(r.err, "has moved to new"), r.err)
+	require.Equal(t, operate.ManyMoves, strings.Count(r.err, "has moved to new"), r.err)
 	require.Regexp(t, "g/c32 +failed .*no candidate is fit", r.out)
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // publishAgainst publishes to a server that times out with these members in its
@@ -26,7 +28,7 @@ func publishAgainst(t *testing.T, members string) (int, string) {
 func TestBadVerdictDoesNotHideATimeout(t *testing.T) {
 	code, printed := publishAgainst(t, `"detail": "cm is behind", "events": [{"sequence": 1, "id": "1", "verdict": "stale"}]`)
 	require.Contains(t, printed, "cm is behind")
-	require.Equal(t, exitConflict, code)
+	require.Equal(t, cli.ExitConflict, code)
 }
 
 func TestErrorsHaveNoEscapeSequences(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
@@ -22,7 +23,7 @@ func TestImportedTimes(t *testing.T) {
 	s := serve(t, "--data", data)
 	require.Equal(t, withoutSignature(t, text), withoutSignature(t, []byte(s.must("export", "--to", "seq:1200"))))
 	var records []journal.Record
-	require.NoError(t, (&process{}).readerOf(name).Each(t.Context(), 1, func(batch []journal.Record) error {
+	require.NoError(t, (&cli.Process{}).ReaderOf(name).Each(t.Context(), 1, func(batch []journal.Record) error {
 		records = append(records, batch...)
 		return nil
 	}))

@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/replay/export"
 )
@@ -74,7 +75,7 @@ func TestExportSurvivesImport(t *testing.T) {
 	to := fmt.Sprintf("seq:%d", last)
 	require.Equal(t, string(text), s.must("export", "--to", to), "the same journal gives the same bytes")
 	require.Equal(t, string(text), s.must("export", "--to", to, "-f", "-"))
-	s.end(errTerminated)
+	s.end(cli.ErrTerminated)
 
 	data := filepath.Join(dir, "data")
 	r = call(t.Context(), "", nil, "import", first, "--data", data)
@@ -88,11 +89,11 @@ func TestExportSurvivesImport(t *testing.T) {
 	require.Equal(t, 2, strings.Count(again.must("get", "events", "demo/web", "--to", to, "-o", "jsonl"), "\n"))
 
 	r = call(t.Context(), "", nil, "import", first, "--data", data)
-	require.Equal(t, exitConflict, r.code, r.err)
+	require.Equal(t, cli.ExitConflict, r.code, r.err)
 	require.Contains(t, r.err, "in use by another process")
-	again.end(errTerminated)
+	again.end(cli.ErrTerminated)
 	r = call(t.Context(), "", nil, "import", first, "--data", data)
-	require.Equal(t, exitConflict, r.code, r.err)
+	require.Equal(t, cli.ExitConflict, r.code, r.err)
 	require.Contains(t, r.err, "more than the")
 }
 
@@ -109,13 +110,13 @@ func TestImportRefusals(t *testing.T) {
 		code int
 		args []string
 	}{
-		{"the file ends here", exitNegative, []string{cut}},
-		{"one of them was changed", exitNegative, []string{edited}},
-		{"exported with --redact", exitNegative, []string{redacted}},
-		{"can be read only once", exitUsage, []string{"-"}},
-		{"no such file", exitUsage, []string{"missing.jsonl"}},
-		{"FILE is missing", exitUsage, nil},
-		{"nats.maxBytes", exitUsage, []string{name, "--nats-url", "nats://127.0.0.1:1"}},
+		{"the file ends here", cli.ExitNegative, []string{cut}},
+		{"one of them was changed", cli.ExitNegative, []string{edited}},
+		{"exported with --redact", cli.ExitNegative, []string{redacted}},
+		{"can be read only once", cli.ExitUsage, []string{"-"}},
+		{"no such file", cli.ExitUsage, []string{"missing.jsonl"}},
+		{"FILE is missing", cli.ExitUsage, nil},
+		{"nats.maxBytes", cli.ExitUsage, []string{name, "--nats-url", "nats://127.0.0.1:1"}},
 	} {
 		data := t.TempDir()
 		r := call(t.Context(), "", nil, append([]string{"import", "--data", data}, c.args...)...)
@@ -172,7 +173,7 @@ func TestExportContinues(t *testing.T) {
 		s := interruptingServer(t, text, after)
 		name := filepath.Join(t.TempDir(), "out.jsonl")
 		r := call(t.Context(), "", nil, "export", "-f", name, "--server", s.URL)
-		require.Equal(t, exitUnreachable, r.code, "%d: %s", after, r.err)
+		require.Equal(t, cli.ExitUnreachable, r.code, "%d: %s", after, r.err)
 		require.NotContains(t, r.err, "the file is damaged or was changed", "nothing is wrong with what came")
 		require.NoFileExists(t, name)
 		require.FileExists(t, name+".partial")
@@ -190,8 +191,8 @@ func TestExportInterruptions(t *testing.T) {
 	for failure, broke := range map[error]bool{
 		io.EOF: false, context.Canceled: false, context.DeadlineExceeded: false, io.ErrUnexpectedEOF: true, syscall.ECONNRESET: true,
 	} {
-		_, err := exportBody(io.NopCloser(iotest.ErrReader(failure)), "http://journald").Read(make([]byte, 1))
-		require.Equal(t, broke, errors.Is(err, errExportInterrupted), failure)
+		_, err := cli.ExportBody(io.NopCloser(iotest.ErrReader(failure)), "http://journald").Read(make([]byte, 1))
+		require.Equal(t, broke, errors.Is(err, cli.ErrExportInterrupted), failure)
 		require.Equal(t, broke, !errors.Is(err, failure), "a file that ends so is damaged: %s", failure)
 	}
 }
@@ -211,7 +212,7 @@ func TestExportRefusals(t *testing.T) {
 		{"ends with record 700", []string{"-f", name, "--to", "seq:699"}},
 	} {
 		r := call(t.Context(), "", nil, append([]string{"export", "--server", s.URL}, c.args...)...)
-		require.Equal(t, exitUsage, r.code, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, r.err)
 		require.Contains(t, r.err, c.says)
 	}
 	partial, err := os.ReadFile(name + ".partial")
@@ -219,7 +220,7 @@ func TestExportRefusals(t *testing.T) {
 	partial[bytes.Index(partial, []byte(`"status":"pass"`))+11] = 'f'
 	require.NoError(t, os.WriteFile(name+".partial", partial, 0o600))
 	r := call(t.Context(), "", nil, "export", "-f", name, "--server", s.URL)
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.Contains(t, r.err, "remove it and export again")
 	require.NoFileExists(t, name)
 }
@@ -231,13 +232,13 @@ func TestInterruptedExport(t *testing.T) {
 	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(text[:len(text)*9/10])
 		_ = http.NewResponseController(w).Flush()
-		cancel(errInterrupted)
+		cancel(cli.ErrInterrupted)
 		<-r.Context().Done()
 	}))
 	defer slow.Close()
 	name := filepath.Join(t.TempDir(), "out file.jsonl")
 	r := call(ctx, "", nil, "export", "-f", name, "--server", slow.URL)
-	require.Equal(t, exitInterrupted, r.code, r.err)
+	require.Equal(t, cli.ExitInterrupted, r.code, r.err)
 	require.Contains(t, r.err, "Interrupted: export is complete up to record ")
 	require.Contains(t, r.err, "journald export -f '"+name+"' --server "+slow.URL)
 	require.FileExists(t, name+".partial")
@@ -246,7 +247,7 @@ func TestInterruptedExport(t *testing.T) {
 func TestInterruptedImport(t *testing.T) {
 	name, _ := exportedFile(t, generate.Source{Seed: 1, Records: 2000}, export.Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(errInterrupted)
+	cancel(cli.ErrInterrupted)
 	r := call(ctx, "", nil, "import", name, "--data", t.TempDir())
-	require.Equal(t, exitInterrupted, r.code, r.err)
+	require.Equal(t, cli.ExitInterrupted, r.code, r.err)
 }

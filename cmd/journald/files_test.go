@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -74,15 +75,15 @@ func TestFaultsOfEventFiles(t *testing.T) {
 		"[" + grant + "]\n" + grant:                   "more text after the array",
 	} {
 		r := call(t.Context(), text, s.environ, "publish", "-f", "-")
-		require.Equal(t, exitUsage, r.code, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, r.err)
 		require.Contains(t, r.err, want)
 	}
 	require.Empty(t, s.must("get", "leaders"))
 
 	for start, want := range map[string]string{"": "line 1 has more than 262144 bytes", "[1": "more than 16 MiB"} {
 		var stderr strings.Builder
-		p := &process{in: io.MultiReader(strings.NewReader(start), zeros{}), out: io.Discard, err: &stderr, environ: s.environ}
-		require.Equal(t, exitUsage, execute(t.Context(), p, []string{"publish", "-f", "-"}))
+		p := &cli.Process{In: io.MultiReader(strings.NewReader(start), zeros{}), Out: io.Discard, Err: &stderr, Environ: s.environ}
+		require.Equal(t, cli.ExitUsage, execute(t.Context(), p, []string{"publish", "-f", "-"}))
 		require.Contains(t, stderr.String(), want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/projector"
@@ -53,7 +54,7 @@ func TestHistoryOfAForgottenComponent(t *testing.T) {
 			require.Zero(t, r.code, "%s: %s", command, r.err)
 			require.Contains(t, r.out+r.err, says, command)
 		}
-		require.Equal(t, exitNegative, s.run("history", "demo/never").code)
+		require.Equal(t, cli.ExitNegative, s.run("history", "demo/never").code)
 		require.NoError(t, n.Close())
 	}
 }

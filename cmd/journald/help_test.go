@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // everyCommand calls fn for each command and subcommand.
@@ -23,12 +25,12 @@ func everyCommand(c *cobra.Command, words []string, fn func(*cobra.Command, []st
 
 // Help fits into 80 columns, and each command with arguments has an example.
 func TestHelp(t *testing.T) {
-	root := newRoot(&process{}, new(bool))
+	root := newRoot(&cli.Process{}, new(bool))
 	everyCommand(root, nil, func(c *cobra.Command, words []string) {
 		help := call(t.Context(), "", nil, append(words, "--help")...)
 		require.Zero(t, help.code, help.err)
 		for line := range strings.Lines(help.out) {
-			require.LessOrEqual(t, utf8.RuneCountInString(strings.TrimRight(line, "\n")), helpWidth, "journald %s --help: %s", words, line)
+			require.LessOrEqual(t, utf8.RuneCountInString(strings.TrimRight(line, "\n")), cli.HelpWidth, "journald %s --help: %s", words, line)
 		}
 		if c.HasParent() && c.Runnable() && strings.Contains(c.Use, " ") {
 			require.NotEmpty(t, c.Example, words)
@@ -39,13 +41,13 @@ func TestHelp(t *testing.T) {
 // The error for a missing argument names it, with an example.
 func TestMissingArguments(t *testing.T) {
 	named := 0
-	everyCommand(newRoot(&process{}, new(bool)), nil, func(c *cobra.Command, words []string) {
+	everyCommand(newRoot(&cli.Process{}, new(bool)), nil, func(c *cobra.Command, words []string) {
 		if !c.HasParent() || c.Name() == "publish" || c.Args == nil || c.Args(c, nil) == nil {
 			return
 		}
 		named++
 		r := call(t.Context(), "", nil, words...)
-		require.Equal(t, exitUsage, r.code, words)
+		require.Equal(t, cli.ExitUsage, r.code, words)
 		require.Regexp(t, `^journald: [^ ]+ is missing: journald `+strings.Join(words, " ")+` [^ ]+.*; see .journald `+strings.Join(words, " ")+` --help.`, r.err)
 	})
 	require.Greater(t, named, 10)
@@ -67,13 +69,13 @@ func TestExamplesInHelp(t *testing.T) {
 		code int
 		says string
 	}{
-		"who leads?":                   {exitOK, `demo/web granted web-2`},
-		"who led then?":                {exitOK, `demo/web confirmed web-1`},
-		"why?":                         {exitOK, `^web-2 was elected at .* web-1 lost its lease at `},
-		"was there always a leader?":   {exitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
-		"is this record unchanged?":    {exitOK, `^Record 3 is unchanged`},
-		"is the journal unchanged?":    {exitOK, ``},
-		"what if the policy differed?": {exitOK, ``},
+		"who leads?":                   {cli.ExitOK, `demo/web granted web-2`},
+		"who led then?":                {cli.ExitOK, `demo/web confirmed web-1`},
+		"why?":                         {cli.ExitOK, `^web-2 was elected at .* web-1 lost its lease at `},
+		"was there always a leader?":   {cli.ExitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
+		"is this record unchanged?":    {cli.ExitOK, `^Record 3 is unchanged`},
+		"is the journal unchanged?":    {cli.ExitOK, ``},
+		"what if the policy differed?": {cli.ExitOK, ``},
 	}
 	help := s.must("--help")
 	for _, example := range regexp.MustCompile(`(?m)^  journald (.*\S)  +(\S.*\?)$`).FindAllStringSubmatch(help, -1) {
@@ -82,7 +84,7 @@ func TestExamplesInHelp(t *testing.T) {
 		delete(answers, example[2])
 		r := s.run(strings.Fields(own.Replace(example[1]))...)
 		require.Equal(t, want.code, r.code, "%s: %s", example[0], r.out+r.err)
-		require.Regexp(t, want.says, oneLine(r.out), example[0])
+		require.Regexp(t, want.says, cli.OneLine(r.out), example[0])
 	}
 	require.Empty(t, answers, "help does not say how to ask")
 }
@@ -90,5 +92,5 @@ func TestExamplesInHelp(t *testing.T) {
 func TestWrapText(t *testing.T) {
 	long := strings.Repeat("word ", 20)
 	require.Equal(t, strings.TrimSpace(strings.Repeat("word ", 16))+"\nword word word word and on\n\n  as  it is\nnew",
-		wrapText(long+"\nand on\n\n  as  it is\nnew", helpWidth))
+		cli.WrapText(long+"\nand on\n\n  as  it is\nnew", cli.HelpWidth))
 }

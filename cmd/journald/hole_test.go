@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/journal/stream"
 )
 
@@ -49,13 +50,13 @@ func TestServeWithFlippedBit(t *testing.T) {
 	r := call(t.Context(), lines.String(), s.environ, "publish", "-f", "-")
 	require.Zero(t, r.code, r.err)
 	require.Zero(t, s.run("verify").code)
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 	flip(t, data, `"candidate":"x-100."`)
 
 	var out bytes.Buffer
-	p := &process{in: strings.NewReader(""), out: &out, err: &out}
+	p := &cli.Process{In: strings.NewReader(""), Out: &out, Err: &out}
 	code := execute(t.Context(), p, []string{"serve", "--listen", "127.0.0.1:0", "--data", data})
-	require.Equal(t, exitUnreachable, code, out.String())
+	require.Equal(t, cli.ExitUnreachable, code, out.String())
 	require.Regexp(t, `JournalHole: the journal has a hole: (\d+) to (\d+) are missing, the newest is \d+; don't go on from here`, out.String())
 	require.Contains(t, out.String(), "Restore a backup only if")
 	require.Contains(t, out.String(), "docs/operations/backup.md has the next steps")
@@ -71,7 +72,7 @@ func TestExportDamagedData(t *testing.T) {
 	for _, session := range []string{"S1.", "S2.", "S3."} {
 		require.Zero(t, s.run("publish", "grant", "demo/web", "candidate=web-1", "session="+session).code)
 	}
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 	flip(t, data, `"session":"S2."`)
 	r := call(t.Context(), "", nil, "export", "--data", data, "-f", file)
 	require.Zero(t, r.code, r.err)
@@ -81,7 +82,7 @@ func TestExportDamagedData(t *testing.T) {
 	flip(t, data, `"session":"S3."`)
 	require.NoError(t, os.Remove(file))
 	r = call(t.Context(), "", nil, "export", "--data", data, "-f", file)
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.Regexp(t, `Lost: records? \d+( to \d+)?: 1.blk is damaged at byte \d+`, r.err)
 	r = call(t.Context(), "", nil, "import", file, "--data", filepath.Join(dir, "new"))
 	require.Zero(t, r.code, r.err)

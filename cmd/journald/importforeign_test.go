@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -35,7 +36,7 @@ func TestImportAuditLog(t *testing.T) {
 
 	for _, args := range [][]string{{"replay", "--file", log}, {"verify", "--file", log}, {"import", log}} {
 		r := call(t.Context(), "", nil, args...)
-		require.Equal(t, exitNegative, r.code, r.err)
+		require.Equal(t, cli.ExitNegative, r.code, r.err)
 		require.Contains(t, r.err, "`journald import --from k8s-audit "+log+" -f leaders.jsonl` makes a journal of it")
 	}
 
@@ -75,10 +76,10 @@ func TestImportPatroniHistory(t *testing.T) {
 	key, err := seal.NewKey(rand.Reader, "j-1")
 	require.NoError(t, err)
 	unsigned := call(t.Context(), "", nil, "verify", "--file", out, "--key", key.Verifier())
-	require.Equal(t, exitNegative, unsigned.code)
+	require.Equal(t, cli.ExitNegative, unsigned.code)
 	require.Contains(t, unsigned.out, "no key has signed it")
 	require.Contains(t, gaps.out, "No known time without a leader", "the history does not say when pg-1 had stopped")
-	require.Contains(t, oneLine(gaps.out), "the holder of 1 term had stopped before its end was recorded")
+	require.Contains(t, cli.OneLine(gaps.out), "the holder of 1 term had stopped before its end was recorded")
 }
 
 func TestImportPatroniHistoryWithoutALeader(t *testing.T) {
@@ -93,7 +94,7 @@ func TestImportPatroniHistoryWithoutALeader(t *testing.T) {
 		r := call(t.Context(), history, nil, "import", "--from", "patroni-history", "--group", "pg", "-", "-f", out)
 		require.Zero(t, r.code, r.err)
 		ask := func(args ...string) string {
-			return oneLine(call(t.Context(), "", nil, append(args, "--file", out)...).out)
+			return cli.OneLine(call(t.Context(), "", nil, append(args, "--file", out)...).out)
 		}
 
 		during := ask("why", "pg/leader", "--at", "2026-03-05T00:00:00Z")

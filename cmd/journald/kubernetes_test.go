@@ -17,6 +17,7 @@ import (
 	coordination "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	typed "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
@@ -71,7 +72,7 @@ func TestServeObservesKubernetes(t *testing.T) {
 	require.Contains(t, s.must("history", component), holder)
 
 	unknown := call(t.Context(), "", nil, "config", "validate", "--observe", "nomad")
-	require.Equal(t, exitUsage, unknown.code)
+	require.Equal(t, cli.ExitUsage, unknown.code)
 	require.Contains(t, unknown.err, `"nomad" is none of kubernetes`)
 	rights := call(t.Context(), "", nil, "observe", "rights")
 	require.Contains(t, rights.out, "kind: ClusterRole")
@@ -111,13 +112,13 @@ groups:
 	require.Regexp(t, `"phase": *"vacant"`, s.must("get", "leaders", "-o", "json"), "the journal itself has no leader")
 	var why string
 	wait.Until(t, "both watches have reported", func() bool {
-		why = oneLine(s.must("why", "flink/restserver"))
+		why = cli.OneLine(s.must("why", "flink/restserver"))
 		return strings.Count(why, "only watched, shows http://jm-9:") == 2
 	}, wait.Last(&why))
 	require.Equal(t, 1, strings.Count(why, "as far as the journal was told"), why)
 	s.must("publish", "grant", "flink/restserver", "candidate=jm-1", "session=S1", "--wait", "applied")
 	r := s.run("diff", "flink/restserver")
-	require.Equal(t, exitNegative, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 	require.Regexp(t, `flink/restserver +cm +differs +foreign-entry +http://jm-9:8081 +nobody`, r.out)
 	require.Regexp(t, `flink/restserver +theirs +observed +- +http://jm-9:8081 +-`, r.out)
 	require.Regexp(t, `flink/restserver +lock +observed +- +http://jm-9:8290 +-`, r.out)
@@ -144,9 +145,9 @@ steps:
 `), 0o600))
 	r := call(t.Context(), "", nil, "test", "--backend", "k8s", "--namespace", namespace, "--kubeconfig", kubeconfig(t, cluster),
 		"--context", "this", path)
-	require.Equal(t, exitOK, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 	r = call(t.Context(), "", nil, "test", "--backend", "k8s", "--namespace", "nowhere", "--kubeconfig", kubeconfig(t, cluster),
 		"--context", "this", path)
-	require.Equal(t, exitUnreachable, r.code, "that is no failure of the scenario")
+	require.Equal(t, cli.ExitUnreachable, r.code, "that is no failure of the scenario")
 	require.Contains(t, r.err, `"nowhere" not found`)
 }

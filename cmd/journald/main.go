@@ -10,17 +10,19 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
+	"github.com/leadership-journal/journald/cmd/journald/internal/run"
 )
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
-		if err := runGuard(os.Args[2:]); err != nil {
+		if err := run.Guard(os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "journald:", err)
 			if errors.Is(err, job.ErrCannotRun) {
 				os.Exit(job.ExitCannotRun)
 			}
-			os.Exit(exitUsage)
+			os.Exit(cli.ExitUsage)
 		}
 		return
 	}
@@ -41,9 +43,9 @@ func runMain() int {
 		case s := <-signals:
 			signal.Stop(signals) // restore the default action for a second signal
 			if s == syscall.SIGTERM {
-				cancel(errTerminated)
+				cancel(cli.ErrTerminated)
 			} else {
-				cancel(errInterrupted)
+				cancel(cli.ErrInterrupted)
 			}
 		case <-ctx.Done():
 		}
@@ -52,14 +54,14 @@ func runMain() int {
 	// SIGHUP makes `journald serve` reload its configuration.
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
-	p := &process{
-		in:      os.Stdin,
-		out:     os.Stdout,
-		err:     os.Stderr,
-		environ: os.Environ(),
-		hangups: hangups,
-		isMain:  true,
-		takeSignals: func() context.CancelCauseFunc {
+	p := &cli.Process{
+		In:      os.Stdin,
+		Out:     os.Stdout,
+		Err:     os.Stderr,
+		Environ: os.Environ(),
+		Hangups: hangups,
+		IsMain:  true,
+		TakeSignals: func() context.CancelCauseFunc {
 			signal.Stop(signals)
 			return cancel
 		},

@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
@@ -247,7 +248,7 @@ func TestNATSAgentWithItsRole(t *testing.T) {
 			file, log := agentFile(t, t.TempDir(), text+managedHooks)
 			a := (&testServer{t: t}).startAgent(file) // without root's environment
 			awaitLine(t, log, "lead")
-			r := a.end(errTerminated)
+			r := a.end(cli.ErrTerminated)
 			require.Zero(t, r.code, r.err)
 			require.Contains(t, n.must("get", "events", "g", "--kind", "leave", "-o", "jsonl"), `"principal":"`+identity+`"`)
 		}
@@ -278,7 +279,7 @@ func TestNATSRefusesCredentials(t *testing.T) {
 	for _, series := range []string{`"credentials"} 3`, `"tls"} 3`, `"subject"} 5`} {
 		n.awaitText("/metrics", "journald_nats_refusals_total{reason="+series)
 	}
-	require.Zero(t, n.end(errTerminated))
+	require.Zero(t, n.end(cli.ErrTerminated))
 	wait.Until(t, "the violation is logged", func() bool { return strings.Contains(n.log.String(), "Publish Violation") })
 	log := n.log.String()
 	require.Regexp(t, "token:observer.*Publish Violation", log)

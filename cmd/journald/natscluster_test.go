@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -29,13 +30,13 @@ func TestNATSClusterWithTLS(t *testing.T) {
 		n.ca.File, strings.Join(routes, "', 'nats://")))
 	for i := range routes {
 		ctx, stop := context.WithCancelCause(context.WithoutCancel(t.Context()))
-		p := &process{out: io.Discard, err: n.log, environ: []string{"JOURNALD_NATS_CLUSTER_LISTEN=" + routes[i]}}
+		p := &cli.Process{Out: io.Discard, Err: n.log, Environ: []string{"JOURNALD_NATS_CLUSTER_LISTEN=" + routes[i]}}
 		name, ended := fmt.Sprint("j", i), make(chan int)
 		go func() {
 			ended <- execute(ctx, p, []string{"serve", "--config", n.config, "--instance", name,
 				"--data", filepath.Join(n.dir, name), "--listen", "127.0.0.1:0", "--nats-listen", ports[i]})
 		}()
-		context.AfterFunc(t.Context(), func() { stop(errTerminated) })
+		context.AfterFunc(t.Context(), func() { stop(cli.ErrTerminated) })
 		t.Cleanup(func() { <-ended })
 	}
 	wait.For{AtMost: 3 * time.Minute, Every: 50 * time.Millisecond}.Until(t, "all members listen", func() bool {

@@ -12,6 +12,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -28,10 +30,10 @@ func TestStartAgainAfterLostRecords(t *testing.T) {
 				wait.Until(t, "records are archived", func() bool { return regexp.MustCompile(`up to record [3-9]`).MatchString(s.run("status").out) })
 			}
 			undo := n.edit(t, "LEADERSHIP", func(c *jetstream.StreamConfig) { c.MaxAge, c.Duplicates = 2*time.Second, time.Second })
-			s.awaitCheck(checkCritical, "stream LEADERSHIP has lost")
+			s.awaitCheck(query.CheckCritical, "stream LEADERSHIP has lost")
 			undo()
-			s.awaitCheck(checkCritical, "stream: stream LEADERSHIP has lost")
-			s.end(errTerminated)
+			s.awaitCheck(query.CheckCritical, "stream: stream LEADERSHIP has lost")
+			s.end(cli.ErrTerminated)
 
 			for _, name := range n.streams(t) {
 				require.NoError(t, n.admin.DeleteStream(t.Context(), name))
@@ -41,7 +43,7 @@ func TestStartAgainAfterLostRecords(t *testing.T) {
 			if backup == "none" {
 				scratch, file := serve(t), filepath.Join(t.TempDir(), "empty.jsonl")
 				scratch.must("export", "-f", file)
-				scratch.end(errTerminated)
+				scratch.end(cli.ErrTerminated)
 				restore = append(restore, file)
 			}
 			r := call(t.Context(), "", nil, restore...)
@@ -49,7 +51,7 @@ func TestStartAgainAfterLostRecords(t *testing.T) {
 
 			s = serve(t, flags...)
 			s.confirmLeader("shop/web", "b", "b:80")
-			s.awaitCheck(checkOK, "1 of 1")
+			s.awaitCheck(query.CheckOK, "1 of 1")
 			require.Regexp(t, `"epoch": ?\d{10}`, s.must("get", "leaders", "-o", "json"))
 		})
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
@@ -95,7 +97,7 @@ func TestTenantIsToldWhatItLacks(t *testing.T) {
 		virtual.Run(t, setting, func(t *testing.T) {
 			n := newTenant(t, config)
 			r := call(natsContext(t), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", t.TempDir(), n.flag(t, ""))
-			require.Equal(t, exitUnreachable, r.code, r.err)
+			require.Equal(t, cli.ExitUnreachable, r.code, r.err)
 			require.Contains(t, r.err[strings.LastIndex(r.err, "open the journal"):], setting)
 			require.Empty(t, n.streams(t))
 		})
@@ -108,7 +110,7 @@ func TestTenantWithFewRights(t *testing.T) {
 		s := serve(t, n.flag(t, ""))
 		s.confirmLeader("shop/web", "a", "a:80")
 		virtual.Advance(70 * time.Second)
-		s.awaitCheck(checkOK, "1 of 1")
+		s.awaitCheck(query.CheckOK, "1 of 1")
 		require.NotContains(t, fmt.Sprint(n.streams(t)), "TRIAL")
 	})
 }
@@ -134,7 +136,7 @@ groups: [{name: g, policy: {election: managed, lease: {duration: 10m, renewEvery
 		}, s.log)
 	}
 	s.awaitText("/readyz?verbose", "leases: can be renewed")
-	s.awaitCheck(checkOK, "1 of 1")
+	s.awaitCheck(query.CheckOK, "1 of 1")
 	require.NotContains(t, s.log.String(), "Violation")
 }
 
@@ -148,10 +150,10 @@ func TestEditedStreamIsCritical(t *testing.T) {
 			"KV_alive --max-age=1h":    func(c *jetstream.StreamConfig) { c.MaxAge = time.Minute },
 		} {
 			undo := n.edit(t, strings.Fields(command)[0], change)
-			s.awaitCheck(checkCritical, "Run: nats stream edit "+command)
+			s.awaitCheck(query.CheckCritical, "Run: nats stream edit "+command)
 			s.await("/readyz")
 			undo()
-			s.awaitCheck(checkOK, "no alerts")
+			s.awaitCheck(query.CheckOK, "no alerts")
 		}
 	})
 }
@@ -163,9 +165,9 @@ func TestUnstoredDecisionsAreCritical(t *testing.T) {
 		s.confirmLeader("shop/web", "a", "a:80")
 		s.must("publish", "revoke", "shop/web", "session=a", "reason=lost")
 		undo := n.edit(t, "LEADERSHIP", func(c *jetstream.StreamConfig) { c.MaxMsgSize = 10 })
-		s.awaitCheck(checkCritical, `can't store its decisions, so failovers wait; NATS answers "message size exceeds`)
+		s.awaitCheck(query.CheckCritical, `can't store its decisions, so failovers wait; NATS answers "message size exceeds`)
 		undo()
-		s.awaitCheck(checkCritical, "CRITICAL - NoLeader")
+		s.awaitCheck(query.CheckCritical, "CRITICAL - NoLeader")
 	})
 }
 
@@ -180,15 +182,15 @@ func TestParkedRecordWarnsForADay(t *testing.T) {
 		} {
 			_, err := n.admin.Publish(t.Context(), "leadership.shop.web.grant", []byte(text))
 			require.NoError(t, err)
-			s.awaitCheck(checkWarning, form)
+			s.awaitCheck(query.CheckWarning, form)
 			require.Contains(t, s.must("get", "events", "shop/web", "-o", "wide"), form)
 		}
-		s.awaitCheck(checkWarning, "lasts until 2027-01-02")
-		s.end(errTerminated)
+		s.awaitCheck(query.CheckWarning, "lasts until 2027-01-02")
+		s.end(cli.ErrTerminated)
 
 		virtual.Advance(24 * time.Hour)
 		s = serve(t, n.flag(t, ""))
 		s.awaitText("/readyz?verbose", "[+] records: 3 can't be read")
-		s.awaitCheck(checkOK, "no alerts")
+		s.awaitCheck(query.CheckOK, "no alerts")
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 func TestFileHasTheServersAnswers(t *testing.T) {
@@ -34,11 +36,11 @@ func TestFileHasTheServersAnswers(t *testing.T) {
 	require.Contains(t, s.must("report", "--file", file), "failed (2)")
 	require.NotContains(t, s.must("history", "web", "--from", end), "failed")
 	require.Contains(t, s.run("get", "leaders", "--file", file, "--at", "-1ms").err, "is after the newest record")
-	require.Equal(t, exitUsage, s.run("get", "leaders", "--file", file, "--watch").code)
+	require.Equal(t, cli.ExitUsage, s.run("get", "leaders", "--file", file, "--watch").code)
 }
 
 func TestServerWithoutAScheme(t *testing.T) {
-	require.Equal(t, "http://a:1,https://b:2,http://[::1]:3", (&remote{}).withSchemes("a:1,https://b:2, [::1]:3"))
-	require.Equal(t, "https://a:1,http://localhost:1", (&remote{tokenFile: "t"}).withSchemes("a:1,localhost:1"))
-	require.Equal(t, "https://localhost:1", (&remote{caFile: "ca"}).withSchemes("localhost:1"))
+	require.Equal(t, "http://a:1,https://b:2,http://[::1]:3", (&cli.Remote{}).WithSchemes("a:1,https://b:2, [::1]:3"))
+	require.Equal(t, "https://a:1,http://localhost:1", (&cli.Remote{TokenFile: "t"}).WithSchemes("a:1,localhost:1"))
+	require.Equal(t, "https://localhost:1", (&cli.Remote{CAFile: "ca"}).WithSchemes("localhost:1"))
 }

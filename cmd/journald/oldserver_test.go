@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -52,7 +53,7 @@ func TestCommandsWithReleasedServers(t *testing.T) {
 			require.Contains(t, s.run("get", "leaders", "demo/nothing").err, "no component of this name")
 			for _, command := range tooOldFor[r.Commit] {
 				refused := s.run(strings.Fields(command)...)
-				require.Equal(t, exitUsage, refused.code, command)
+				require.Equal(t, cli.ExitUsage, refused.code, command)
 				require.Contains(t, refused.err, "is too old for this command", command)
 			}
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -65,7 +66,7 @@ func TestTransfer(t *testing.T) {
 	}
 	require.Equal(t, "Nothing was stored.\n", dry.err)
 	refused := s.run("transfer", "demo/web", "--to", "web-3", "--reason", "drain", "--dry-run", "-o", "json")
-	require.Equal(t, exitNegative, refused.code)
+	require.Equal(t, cli.ExitNegative, refused.code)
 	var rehearsals []api.DryRun
 	require.NoError(t, json.Unmarshal([]byte(refused.out), &rehearsals))
 	require.Equal(t, view.Invalid, rehearsals[0].Verdict)
@@ -107,7 +108,7 @@ func TestForcedTransfer(t *testing.T) {
 	s.addCandidates()
 	args := []string{"transfer", "demo/web", "--to", "web-3", "--reason", "drain"}
 	refused := s.run(args...)
-	require.Equal(t, exitNegative, refused.code, refused.err)
+	require.Equal(t, cli.ExitNegative, refused.code, refused.err)
 	require.Contains(t, refused.err, "web-3")
 	require.Contains(t, s.must(append(args, "--force")...), "applied")
 	s.awaitYield()
@@ -144,7 +145,7 @@ func TestTransferTimeout(t *testing.T) {
 			r = s.run(append(args, "--timeout", "100ms")...)
 			return !strings.Contains(r.err, "no answer from")
 		})
-		require.Equal(t, exitTimeout, r.code, r.err)
+		require.Equal(t, cli.ExitTimeout, r.code, r.err)
 		require.Empty(t, r.out)
 		require.Contains(t, r.err, "web-1 was told by record")
 		require.Contains(t, r.err, "repeat the command with --id 7")
@@ -152,7 +153,7 @@ func TestTransferTimeout(t *testing.T) {
 		s.lead("web-2", "S2")
 		require.Contains(t, s.must(args...), "web-2")
 		r = s.run("transfer", "demo/web", "--to", "web-1", "--reason", "other", "--id", "7")
-		require.Equal(t, exitConflict, r.code, r.err)
+		require.Equal(t, cli.ExitConflict, r.code, r.err)
 		require.Contains(t, r.err, "take a new one")
 	})
 }
@@ -169,7 +170,7 @@ func TestExcludeAndPause(t *testing.T) {
 	require.Contains(t, s.must("get", "candidates"), "fail (3 failed)")
 	require.Regexp(t, `Candidate web-2: +pass, last run \S+ ago: excluded until `, s.must("describe", "demo/web"))
 	r := s.run("transfer", "demo/web", "--reason", "drain")
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, "no candidate is fit to take over")
 	require.Contains(t, r.err, "web-2: excluded until")
 	require.Contains(t, r.err, "nothing was stored: no candidate is fit to take over; --to CANDIDATE --force transfers it all the same; reasons: web-1")
@@ -198,7 +199,7 @@ func TestOrderForUnknownCandidate(t *testing.T) {
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	r := s.run("exclude", "demo", "wbe-2", "--reason", "x", "--actor", "alice")
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, `group demo has no candidate "wbe-2"; `+
 		"`journald publish exclude demo candidate=wbe-2 actor=alice reason=TEXT` accepts an unknown candidate; "+`did you mean "web-2"?`)
 	require.NotContains(t, r.err, "POST")
@@ -266,9 +267,9 @@ func TestInterruptedTransfer(t *testing.T) {
 	ended := make(chan result, 1)
 	go func() { ended <- call(ctx, "", s.environ, "transfer", "demo/web", "--reason", "drain", "--wait") }()
 	s.awaitYield()
-	cancel(errInterrupted)
+	cancel(cli.ErrInterrupted)
 	r := <-ended
-	require.Equal(t, exitInterrupted, r.code)
+	require.Equal(t, cli.ExitInterrupted, r.code)
 	require.Regexp(t, `(?m)^journald: interrupted, but the order stands as record \d+
 to see its progress: journald describe demo/web
 to wait again: the same command with --id \S+

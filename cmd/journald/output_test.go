@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 	"sigs.k8s.io/yaml"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // TestOutputIsReadBack prints texts that others wrote. Parsers of JSON, YAML 1.1
@@ -34,8 +36,8 @@ func TestOutputIsReadBack(t *testing.T) {
 			"list": []any{[]any{"a", []any{}}, map[string]any{"x": true, "y": properties}, map[string]any{}},
 		}
 		var asJSON, asYAML bytes.Buffer
-		require.NoError(t, (&printer{out: &asJSON}).json(value))
-		require.NoError(t, (&printer{out: &asYAML}).yaml(value))
+		require.NoError(t, (&cli.Printer{Out: &asJSON}).JSON(value))
+		require.NoError(t, (&cli.Printer{Out: &asYAML}).YAML(value))
 		for _, text := range []string{asJSON.String(), asYAML.String()} {
 			for _, r := range text {
 				require.True(t, r == '\n' || strconv.IsPrint(r), "%q in %q", r, text)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
 
@@ -40,7 +41,7 @@ func TestStartPrintsNoPassword(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
 	url := strings.Replace(natsenv.Cluster(t, 1).URL(), "://", "://bob:secret@", 1)
 	s := serve(t, "--config", file, "--nats-url", url)
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 	require.Contains(t, s.log.String(), "NATS clients: nats://***@")
 	require.NotContains(t, s.log.String(), "secret")
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 func TestInvalidFormatStoresNothing(t *testing.T) {
@@ -14,7 +16,7 @@ func TestInvalidFormatStoresNothing(t *testing.T) {
 	for _, command := range []string{"pause demo --reason x", "publish pause demo reason=x", "publish -f -"} {
 		const event = `{"kind":"pause","group":"demo","actor":"alice","reason":"x"}`
 		r := call(t.Context(), event, s.environ, strings.Fields(command+" -o xml")...)
-		require.Equal(t, exitUsage, r.code, command)
+		require.Equal(t, cli.ExitUsage, r.code, command)
 		require.Contains(t, r.err, "-o xml", command)
 		require.Empty(t, s.must("get", "events", "--kind", "pause", "-o", "name"), command)
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // A replay reads no further than its range.
@@ -21,5 +23,5 @@ func TestReplayStopsAtTheEndOfItsRange(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "incomplete.jsonl")
 	require.NoError(t, os.WriteFile(file, bytes.Join(lines[:1200], nil), 0o600))
 	require.Zero(t, call(t.Context(), "", nil, "replay", "--summary", "--file", file, "--to", "seq:100").code)
-	require.Equal(t, exitNegative, call(t.Context(), "", nil, "replay", "--summary", "--file", file).code)
+	require.Equal(t, cli.ExitNegative, call(t.Context(), "", nil, "replay", "--summary", "--file", file).code)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
@@ -58,7 +59,7 @@ func runOnScenario(t *testing.T, steps string, args ...string) result {
 
 func TestExclusiveFlags(t *testing.T) {
 	r := call(t.Context(), "", nil, "replay", "--gaps", "--summary")
-	require.Equal(t, exitUsage, r.code, r.err)
+	require.Equal(t, cli.ExitUsage, r.code, r.err)
 	require.Contains(t, r.err, "journald replay --help")
 }
 
@@ -84,7 +85,7 @@ func TestGapsOutsideJournal(t *testing.T) {
 		{"--from", "2026-02-01T00:00:00Z", "--to", "2026-02-02T00:00:00Z"},
 	} {
 		r := runOnScenario(t, lostOnce, append([]string{"replay", "--gaps"}, span...)...)
-		require.Equal(t, exitNegative, r.code, r.out)
+		require.Equal(t, cli.ExitNegative, r.code, r.out)
 		require.Contains(t, r.err, "the journal has no records of this time")
 	}
 	quiet := runOnScenario(t, lostOnce, "replay", "--gaps", "--from", "2026-01-01T00:02:00Z", "--to", "2026-01-01T00:03:00Z")
@@ -138,7 +139,7 @@ func TestUnknownNames(t *testing.T) {
 	} {
 		for name, meant := range map[string]string{"demo/wb": "web", "demoo/web": "demo"} {
 			r := s.run(append(args, name)...)
-			require.Equal(t, exitNegative, r.code, "%s %s: %s", args, name, r.out+r.err)
+			require.Equal(t, cli.ExitNegative, r.code, "%s %s: %s", args, name, r.out+r.err)
 			require.Contains(t, r.err, fmt.Sprintf("did you mean %q?", meant), args)
 		}
 	}
@@ -154,7 +155,7 @@ func TestShortNames(t *testing.T) {
 		require.Contains(t, s.must("why", name), "vm-1")
 	}
 	require.Contains(t, s.run("why", "op").err, `fits 2 components, such as "a/leases/op" and "b/leases/op"`)
-	require.Equal(t, exitUsage, s.run("why", "scheduler").code)
+	require.Equal(t, cli.ExitUsage, s.run("why", "scheduler").code)
 
 	for _, args := range [][]string{
 		{"get", "leaders"}, {"get", "terms"}, {"get", "events"}, {"history"}, {"describe"}, {"replay"}, {"report"}, {"diff", "--all"},
@@ -167,7 +168,7 @@ func TestShortNames(t *testing.T) {
 			require.NotContains(t, r.out, "leases/op", args)
 		}
 		r := s.run(append(args, "op")...)
-		require.Equal(t, result{exitUsage, "", r.err}, r, args)
+		require.Equal(t, result{cli.ExitUsage, "", r.err}, r, args)
 		require.Contains(t, r.err, "fits 2 components", args)
 	}
 
@@ -187,13 +188,13 @@ func TestReplayFormats(t *testing.T) {
 	t.Parallel()
 	table := runOnScenario(t, lostOnce, "replay", "g", "--from", "seq:6")
 	require.Equal(t, 0, table.code, table.err)
-	require.Contains(t, oneLine(table.out), "after a term of 10m0s, jm-1 lost its lease")
+	require.Contains(t, cli.OneLine(table.out), "after a term of 10m0s, jm-1 lost its lease")
 	require.Contains(t, table.out, "LEADERLESS")
-	require.Contains(t, oneLine(table.out), "(see 7)", "NoLeader followed from it")
+	require.Contains(t, cli.OneLine(table.out), "(see 7)", "NoLeader followed from it")
 	require.NotContains(t, table.out, "jm-1 joined")
 	require.Contains(t, table.out, "T00:10:00Z  g/rest: after a term of")
 	for line := range strings.Lines(table.out + runOnScenario(t, lostOnce, "replay", "--gaps").out) {
-		require.LessOrEqual(t, len(line), helpWidth+1)
+		require.LessOrEqual(t, len(line), cli.HelpWidth+1)
 	}
 	require.Contains(t, runOnScenario(t, lostOnce, "replay", "g/rest", "--from", "seq:6").out, "T00:10:00Z  after a term of")
 	two := lostOnce + "  - grant:   {component: history, candidate: jm-1, session: S3}\n"
@@ -243,7 +244,7 @@ func TestWhyWithFile(t *testing.T) {
 	require.Contains(t, now.out, "\n9         2026-01-01T00:10:40Z  jm-1 was elected\n")
 	require.Contains(t, runOnScenario(t, lostOnce, "why", "g/rest", "-o", "wide").out, "jm-1 was elected (claimed by candidate/jm-1)")
 	for line := range strings.Lines(now.out) {
-		require.LessOrEqual(t, len(line), helpWidth+1)
+		require.LessOrEqual(t, len(line), cli.HelpWidth+1)
 	}
 	then := runOnScenario(t, lostOnce, "why", "g/rest", "--at", "seq:5")
 	require.True(t, strings.HasPrefix(then.out, "jm-1 has led since 2026-01-01 00:00:00 UTC.\n"), then.out)
@@ -280,14 +281,14 @@ func TestInterruptedReplay(t *testing.T) {
 	} {
 		args = append([]string{"replay", "--file", name}, args...)
 		all := call(t.Context(), "", nil, args...)
-		require.Contains(t, []int{exitOK, exitNegative}, all.code, all.err)
+		require.Contains(t, []int{cli.ExitOK, cli.ExitNegative}, all.code, all.err)
 		read := records
 		if slices.Contains(args, "--to") {
 			read = 9 // the next one is after the range
 		}
 		for after := range read {
 			part := call(interruptedAfter(t, after), "", nil, args...)
-			require.Equal(t, exitInterrupted, part.code, "after %d: %s", after, part.err)
+			require.Equal(t, cli.ExitInterrupted, part.code, "after %d: %s", after, part.err)
 			said, next, found := strings.Cut(part.err, "To continue:\n  journald ")
 			require.True(t, found, part.err)
 			require.Contains(t, said, fmt.Sprintf("up to record %d.", after))
@@ -334,14 +335,14 @@ func interruptedAfter(t *testing.T, records int) context.Context {
 // Err implements [context.Context].
 func (i *interrupted) Err() error {
 	if i.left.Add(-1) < 0 {
-		i.end(errInterrupted)
+		i.end(cli.ErrInterrupted)
 	}
 	return i.Context.Err()
 }
 
 func TestGapsCannotBeResumed(t *testing.T) {
 	r := runOnScenario(t, lostOnce, "replay", "--gaps", "--after", "3")
-	require.Equal(t, exitUsage, r.code, r.out)
+	require.Equal(t, cli.ExitUsage, r.code, r.out)
 }
 
 // An incident becomes a scenario that passes.
@@ -381,6 +382,6 @@ func TestReplayServerAsScenario(t *testing.T) {
 	require.Contains(t, r.out, "decisions: [{yield: {session: S1, to: web-2}}]")
 	require.NotContains(t, r.err, "are weaker")
 	other := s.run("whatif", "--policy", otherPolicy(t, "health: {failureThreshold: 4}\n"), "demo")
-	require.Equal(t, exitNegative, other.code, other.err)
-	require.Contains(t, oneLine(other.out), "yield web-1 to web-2 is dropped")
+	require.Equal(t, cli.ExitNegative, other.code, other.err)
+	require.Contains(t, cli.OneLine(other.out), "yield web-1 to web-2 is dropped")
 }

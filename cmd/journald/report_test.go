@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -62,10 +63,10 @@ func TestReport(t *testing.T) {
 	require.InDelta(t, time.Duration(want.Leaderless).Seconds(), report.Components[0].Downtime, 1e-6)
 	require.InDelta(t, time.Duration(want.Led).Seconds(), report.Components[0].Led, 1e-6)
 
-	require.Equal(t, exitUsage, s.run("report", "--from", "1h", "--to", "2h").code)
+	require.Equal(t, cli.ExitUsage, s.run("report", "--from", "1h", "--to", "2h").code)
 	require.Contains(t, s.run("report", "shop/wbe").err, `did you mean "web"?`)
 
-	s.end(errTerminated)
+	s.end(cli.ErrTerminated)
 	require.Equal(t, before, serve(t, "--data", dir).must("report", "shop/web", "--to", to, "-o", "json"), "after a restart")
 }
 
@@ -77,9 +78,9 @@ func TestReportIsCompletedOrSaysSo(t *testing.T) {
 		code    int
 		says    string
 	}{
-		"completed": {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 3, true), whole}, exitOK, "From 2026-08-01"},
-		"full":      {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 3, false)}, exitUnknown, "lacks the time before 2026-08-03"},
-		"stuck":     {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 5, true)}, exitUnknown, "lacks the time before 2026-08-05"},
+		"completed": {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 3, true), whole}, cli.ExitOK, "From 2026-08-01"},
+		"full":      {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 3, false)}, cli.ExitUnknown, "lacks the time before 2026-08-03"},
+		"stuck":     {[]string{fmt.Sprintf(part, 5, true), fmt.Sprintf(part, 5, true)}, cli.ExitUnknown, "lacks the time before 2026-08-05"},
 	} {
 		var asked atomic.Int32
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -9,29 +9,36 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/audit"
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/operate"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
+	"github.com/leadership-journal/journald/cmd/journald/internal/run"
+	"github.com/leadership-journal/journald/cmd/journald/internal/setup"
+	"github.com/leadership-journal/journald/cmd/journald/internal/start"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
 // execute runs a command line, and returns its exit code.
-func execute(ctx context.Context, p *process, args []string) int {
+func execute(ctx context.Context, p *cli.Process, args []string) int {
 	// Errors may quote URLs that contain passwords.
-	p.err = redact.Writer{W: p.err}
+	p.Err = redact.Writer{W: p.Err}
 	parsed := false
 	root := newRoot(p, &parsed)
 	root.SetArgs(args)
 	called, err := root.ExecuteContextC(ctx)
 	if err != nil && !parsed {
-		err = usageError(fmt.Errorf("%w; see `%s --help`", err, called.CommandPath()))
+		err = cli.UsageError(fmt.Errorf("%w; see `%s --help`", err, called.CommandPath()))
 	}
 
-	code := exitCode(ctx, err)
+	code := cli.ExitCode(ctx, err)
 	// SIGTERM is the normal way to stop a daemon. Any other command that it
 	// ends has not finished its work, and must not report success.
-	if _, isPassedOn := errors.AsType[commandExit](err); isDaemon(called) && code == exitTerminated && !isPassedOn {
-		code = exitOK
+	if _, isPassedOn := errors.AsType[cli.CommandExit](err); isDaemon(called) && code == cli.ExitTerminated && !isPassedOn {
+		code = cli.ExitOK
 	}
-	if err != nil && code != exitOK && !errors.Is(err, errReported) && !isInterruption(ctx, err) {
-		fmt.Fprintln(p.err, "journald: "+strings.Map(hideControl, err.Error()))
+	if err != nil && code != cli.ExitOK && !errors.Is(err, cli.ErrReported) && !cli.IsInterruption(ctx, err) {
+		fmt.Fprintln(p.Err, "journald: "+strings.Map(cli.HideControl, err.Error()))
 	}
 	return code
 }
@@ -43,8 +50,8 @@ func isDaemon(c *cobra.Command) bool {
 // newRoot builds the command tree. cobra returns usage errors and failures of a
 // command alike. To tell them apart, *parsed is set once the flags and
 // arguments have been accepted.
-func newRoot(p *process, parsed *bool) *cobra.Command {
-	remote := &remote{process: p}
+func newRoot(p *cli.Process, parsed *bool) *cobra.Command {
+	remote := &cli.Remote{Process: p}
 	root := &cobra.Command{
 		Use:   "journald",
 		Short: "Record and publish the leaders of a distributed system",
@@ -66,34 +73,34 @@ func newRoot(p *process, parsed *bool) *cobra.Command {
 			"  journald replay --as-scenario demo --from -1h   write it as a scenario",
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Args:          rejectUnknownCommand,
+		Args:          cli.RejectUnknownCommand,
 		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
 			if !isDaemon(c) {
-				signal.Stop(p.hangups) // it ends with its terminal
+				signal.Stop(p.Hangups) // it ends with its terminal
 			}
 
 			// cobra would check for mutually exclusive flags only after this
 			// hook, too late to count as a usage error.
 			err := c.ValidateFlagGroups()
-			if err == nil && remote.timeout <= 0 {
-				err = fmt.Errorf("--timeout %s must be above 0", remote.timeout)
+			if err == nil && remote.Timeout <= 0 {
+				err = fmt.Errorf("--timeout %s must be above 0", remote.Timeout)
 			}
-			remote.server = remote.withSchemes(remote.server)
+			remote.Server = remote.WithSchemes(remote.Server)
 			*parsed = err == nil
 			if *parsed {
-				printLocalTimes(p.err, c.Flags())
+				cli.PrintLocalTimes(p.Err, c.Flags())
 			}
 			return err
 		},
 	}
 
-	p.version, p.revision = versions()
-	root.Version = p.version // enables --version
+	p.Version, p.Revision = versions()
+	root.Version = p.Version // enables --version
 	root.SetVersionTemplate(versionLine())
-	root.SetIn(p.in)
-	root.SetOut(p.out)
-	root.SetErr(p.err)
+	root.SetIn(p.In)
+	root.SetOut(p.Out)
+	root.SetErr(p.Err)
 	root.CompletionOptions.DisableDescriptions = true
 
 	addConnectionFlags(root, remote)
@@ -105,24 +112,24 @@ func newRoot(p *process, parsed *bool) *cobra.Command {
 }
 
 // addConnectionFlags adds the global flags that say how to reach the server.
-func addConnectionFlags(root *cobra.Command, remote *remote) {
+func addConnectionFlags(root *cobra.Command, remote *cli.Remote) {
 	flags := root.PersistentFlags()
-	flags.StringVar(&remote.server, "server",
-		firstNonEmpty(remote.env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
+	flags.StringVar(&remote.Server, "server",
+		cli.FirstNonEmpty(remote.Env("JOURNALD_SERVER"), "http://127.0.0.1:8086"),
 		"URL of the server, or several with commas (JOURNALD_SERVER)")
-	flags.StringVar(&remote.tokenFile, "token-file", remote.env("JOURNALD_TOKEN_FILE"),
+	flags.StringVar(&remote.TokenFile, "token-file", remote.Env("JOURNALD_TOKEN_FILE"),
 		"file with a token for the server (JOURNALD_TOKEN_FILE); default: that of the pod, if any")
-	flags.StringVar(&remote.caFile, "ca-file", remote.env("JOURNALD_CA_FILE"),
+	flags.StringVar(&remote.CAFile, "ca-file", remote.Env("JOURNALD_CA_FILE"),
 		"PEM file with the CA of the server (JOURNALD_CA_FILE); default: those of the system")
-	flags.StringVar(&remote.certFile, "cert-file", remote.env("JOURNALD_CERT_FILE"),
+	flags.StringVar(&remote.CertFile, "cert-file", remote.Env("JOURNALD_CERT_FILE"),
 		"PEM file with a client certificate (JOURNALD_CERT_FILE)")
-	flags.StringVar(&remote.keyFile, "key-file", remote.env("JOURNALD_KEY_FILE"),
+	flags.StringVar(&remote.KeyFile, "key-file", remote.Env("JOURNALD_KEY_FILE"),
 		"PEM file with the key of --cert-file (JOURNALD_KEY_FILE)")
-	addDurationFlag(flags, &remote.timeout, "timeout", defaultTimeout, "maximum time for an answer")
+	cli.AddDurationFlag(flags, &remote.Timeout, "timeout", cli.DefaultTimeout, "maximum time for an answer")
 }
 
 // addSubcommands adds all commands, grouped into the sections of the help.
-func addSubcommands(p *process, root *cobra.Command, remote *remote) {
+func addSubcommands(p *cli.Process, root *cobra.Command, remote *cli.Remote) {
 	root.AddGroup(
 		&cobra.Group{ID: "run", Title: "Run:"},
 		&cobra.Group{ID: "query", Title: "Query and publish:"},
@@ -136,12 +143,12 @@ func addSubcommands(p *process, root *cobra.Command, remote *remote) {
 		}
 	}
 
-	addCommands("run", newRun(remote))
-	addCommands("run", startCommands(remote)...)
-	addCommands("query", queryCommands(remote)...)
-	addCommands("audit", auditCommands(remote)...)
-	addCommands("operate", operateCommands(remote)...)
-	addCommands("other", setupCommands(remote)...)
+	addCommands("run", run.Command(remote))
+	addCommands("run", start.Commands(remote)...)
+	addCommands("query", query.Commands(remote)...)
+	addCommands("audit", audit.Commands(remote)...)
+	addCommands("operate", operate.Commands(remote)...)
+	addCommands("other", setup.Commands(remote)...)
 	addCommands("other", newVersion(p))
 
 	root.SetHelpCommandGroupID("other")
@@ -154,20 +161,20 @@ func addCompletion(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {
-			c.Args = rejectUnknownCommand
+			c.Args = cli.RejectUnknownCommand
 			c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 		}
 	}
 }
 
-// wrapHelp wraps the help of a command and its subcommands at [helpWidth].
+// wrapHelp wraps the help of a command and its subcommands at [cli.HelpWidth].
 // Names, examples and indented lines are unchanged.
 func wrapHelp(c *cobra.Command) {
 	if !c.HasParent() {
 		template := strings.ReplaceAll(c.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 80 ")
 		c.SetUsageTemplate(template)
 	}
-	c.Long = wrapText(c.Long, helpWidth)
+	c.Long = cli.WrapText(c.Long, cli.HelpWidth)
 	for _, sub := range c.Commands() {
 		wrapHelp(sub)
 	}

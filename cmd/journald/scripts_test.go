@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -47,16 +49,16 @@ func TestOutputForScripts(t *testing.T) {
 	}
 	for _, format := range []string{"jsonpath", "jsonpath=", "jsonpath=.about", "jsonpath={.a", "jsonpath={[9]}"} {
 		r := s.run("get", "leaders", "-o", format)
-		require.Equal(t, result{exitUsage, "", r.err}, r, format)
+		require.Equal(t, result{cli.ExitUsage, "", r.err}, r, format)
 		require.Contains(t, r.err, "-o jsonpath")
 	}
-	require.Equal(t, exitUsage, s.run("pause", "demo", "--reason", "x", "-o", "jsonpath={").code)
+	require.Equal(t, cli.ExitUsage, s.run("pause", "demo", "--reason", "x", "-o", "jsonpath={").code)
 	require.Empty(t, s.must("get", "groups", "-o", "jsonpath={[0].paused}"), "the order was not sent")
 
 	var out strings.Builder
-	p, err := newPrinter(&out, "jsonpath={.epoch}")
+	p, err := cli.NewPrinter(&out, "jsonpath={.epoch}")
 	require.NoError(t, err)
-	require.NoError(t, p.json(map[string]uint64{"epoch": 12345678901}))
+	require.NoError(t, p.JSON(map[string]uint64{"epoch": 12345678901}))
 	require.Equal(t, "12345678901", out.String())
 
 	for _, command := range []string{"get leaders", "get events", "history demo/web", "report"} {
@@ -102,17 +104,17 @@ func TestWait(t *testing.T) {
 		failFirst()
 		s.confirmLeader("demo/web", "web-2", "x")
 		r := wait.Receive(t, "the command ends", ended)
-		require.Equal(t, result{exitOK, "web-2\n", r.err}, r)
+		require.Equal(t, result{cli.ExitOK, "web-2\n", r.err}, r)
 
 		s.must("publish", "grant", "demo/api", "candidate=api-1", "session=S")
 		s.must("publish", "release", "demo/web", "session=web-2", "reason=shutdown")
 		for name, says := range map[string]string{"demo/api": "its state is granted", "demo/web": "its state is released", "none": "no component"} {
 			r = s.run("wait", name, "--timeout", "300ms")
-			require.Equal(t, result{exitTimeout, "", r.err}, r, name)
+			require.Equal(t, result{cli.ExitTimeout, "", r.err}, r, name)
 			require.Contains(t, r.err, says)
 		}
 		for _, condition := range []string{"", "leader=", "sunrise"} {
-			require.Equal(t, exitUsage, s.run("wait", "demo/web", "--for", condition).code)
+			require.Equal(t, cli.ExitUsage, s.run("wait", "demo/web", "--for", condition).code)
 		}
 	})
 }
@@ -126,7 +128,7 @@ func TestWatchGoesOnWithAnotherServer(t *testing.T) {
 	var out testenv.LogBuffer
 	ended := make(chan int, 1)
 	go func() {
-		p := &process{out: &out, err: t.Output()}
+		p := &cli.Process{Out: &out, Err: t.Output()}
 		ended <- execute(ctx, p, []string{"get", "leaders", "demo/web", "-w", "--no-headers", "--server", servers})
 	}()
 	awaitRow := func(name string) {
@@ -158,7 +160,7 @@ func TestLeadersOfAClusterFit(t *testing.T) {
 	fitting := func() string {
 		table := s.must("get", "leaders")
 		for line := range strings.Lines(table) {
-			require.LessOrEqual(t, utf8.RuneCountInString(line), leadersWidth+1, table)
+			require.LessOrEqual(t, utf8.RuneCountInString(line), query.LeadersWidth+1, table)
 		}
 		return table
 	}

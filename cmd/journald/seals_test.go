@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/archive/ledger"
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -144,7 +145,7 @@ func TestProofWithLyingServer(t *testing.T) {
 	} {
 		for _, args := range [][]string{{"proof", "2"}, {"proof", "2", "--key", key}, {"proof", "2", "--checkpoint", note}} {
 			r := call(t.Context(), "", s.lyingServer(change), args...)
-			require.Equal(t, exitNegative, r.code, "%s: %v: %s", name, args, r.err)
+			require.Equal(t, cli.ExitNegative, r.code, "%s: %v: %s", name, args, r.err)
 			require.Contains(t, r.err, "record 2 has CHANGED since it was sealed")
 		}
 	}
@@ -152,7 +153,7 @@ func TestProofWithLyingServer(t *testing.T) {
 		p.SignedCheckpoint = strings.Replace(p.SignedCheckpoint, "view ", "view 00", 1)
 	})
 	r := call(t.Context(), "", s.lyingServer(forged), "proof", "2", "--key", key)
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, "it was edited after it was signed")
 
 	shorter := func(path, body string) string {
@@ -165,7 +166,7 @@ func TestProofWithLyingServer(t *testing.T) {
 		return string(text)
 	}
 	r = call(t.Context(), "", s.lyingServer(shorter), "proof", "2", "--checkpoint", note)
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, "records are missing at its end")
 }
 
@@ -183,7 +184,7 @@ func TestProofWithFile(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, answer.Body.Close())
 	require.NoError(t, os.WriteFile(file, text, 0o600))
-	s.end(errTerminated) // the commands below need no server
+	s.end(cli.ErrTerminated) // the commands below need no server
 
 	for _, args := range [][]string{
 		{"proof", "2", "--file", file}, {"proof", "2", "--file", file, "--key", key}, {"proof", "2", "--file", file, "--key", key, "--checkpoint", note},
@@ -191,11 +192,11 @@ func TestProofWithFile(t *testing.T) {
 		require.Contains(t, s.must(args...), "Record 2 is unchanged")
 	}
 	r := s.run("proof", "99", "--file", file)
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, "the file has no record 99")
 	require.NoError(t, os.WriteFile(file, []byte(strings.Replace(string(text), "web-1", "web-2", 1)), 0o600))
 	r = s.run("proof", "2", "--file", file, "--key", key)
-	require.Equal(t, exitNegative, r.code)
+	require.Equal(t, cli.ExitNegative, r.code)
 	require.Contains(t, r.err, file)
 }
 
@@ -204,7 +205,7 @@ func TestDamagedSigningKey(t *testing.T) {
 	key := filepath.Join(data, "seal.key")
 	require.NoError(t, os.WriteFile(key, []byte("PRIVATE+KEY+x"), 0o600))
 	r := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
-	require.Equal(t, exitUsage, r.code, r.err)
+	require.Equal(t, cli.ExitUsage, r.code, r.err)
 	require.Contains(t, r.err, key)
 	require.Contains(t, r.err, "not a signing key")
 }
@@ -217,16 +218,16 @@ func TestChangedSigningKey(t *testing.T) {
 	data := t.TempDir()
 	s := sealedJournal(t, "--data", data)
 	before := s.newestCheckpoint().Key
-	require.Equal(t, exitOK, s.end(errTerminated))
+	require.Equal(t, cli.ExitOK, s.end(cli.ErrTerminated))
 	require.NotContains(t, s.log.String(), warning)
 
 	s = serveSealing(t, time.Hour, "--data", data)
-	require.Equal(t, exitOK, s.end(errTerminated))
+	require.Equal(t, cli.ExitOK, s.end(cli.ErrTerminated))
 	require.NotContains(t, s.log.String(), warning, "it is the same key")
 
 	require.NoError(t, os.Remove(filepath.Join(data, "seal.key")))
 	s = serveSealing(t, time.Hour, "--data", data)
-	require.Equal(t, exitOK, s.end(errTerminated))
+	require.Equal(t, cli.ExitOK, s.end(cli.ErrTerminated))
 	require.Equal(t, 1, strings.Count(s.log.String(), warning), s.log)
 	require.Contains(t, s.log.String(), before)
 }
@@ -236,7 +237,7 @@ func TestServeWithAlteredJournal(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	s := sealedJournal(t, "--data", data)
-	require.Equal(t, exitOK, s.end(errTerminated))
+	require.Equal(t, cli.ExitOK, s.end(cli.ErrTerminated))
 
 	log, err := stream.Open(t.Context(), stream.Options{Embedded: &stream.Embedded{Dir: data}})
 	require.NoError(t, err)
@@ -257,6 +258,6 @@ func TestServeWithAlteredJournal(t *testing.T) {
 	require.NoError(t, log.Close(t.Context()))
 
 	r := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
-	require.Equal(t, exitUnreachable, r.code, r.err)
+	require.Equal(t, cli.ExitUnreachable, r.code, r.err)
 	require.Contains(t, r.err, "record 3: this is not what was sealed")
 }

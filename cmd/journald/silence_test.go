@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
@@ -54,7 +56,7 @@ func TestAnswersAboutADeadPublisher(t *testing.T) {
 		require.Regexp(t, `shop/web +unknown +a +http://a`, s.must("get", "leaders"))
 		require.Regexp(t, `shop/web +unknown`, s.must("get", "leaders", "--at", during))
 		require.Contains(t, s.must("why", "shop/web"), "The leader is unknown: a has been silent since")
-		require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
+		require.Equal(t, cli.ExitUnknown, s.run("replay", "--gaps").code)
 		require.Regexp(t, `"unobserved\w*": 9[01]`, s.must("report", "-o", "json"))
 		require.Regexp(t, `"state":"unknown".*"address":"http://a".*"lastHeard":"2027-01-01T00:01:00`, s.routedLeader())
 
@@ -72,7 +74,7 @@ func TestRetiredPublisherCanBeForgotten(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		s := serve(t)
 		s.dieAfterThreeReports()
-		require.Equal(t, checkCritical, s.run("check").code)
+		require.Equal(t, query.CheckCritical, s.run("check").code)
 		s.must("forget", "shop/web")
 		virtual.Advance(2 * time.Minute)
 		s.must("check")

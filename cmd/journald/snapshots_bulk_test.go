@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
@@ -33,18 +34,18 @@ func TestStartFromSnapshot(t *testing.T) {
 		s.must("publish", "grant", "g/c0", "candidate=last", "session=last", "--wait", "applied")
 		before := s.must("get", "leaders", "--at", "seq:10400", "-o", "json")
 		s.await("/v1/checkpoint?from=10000") // the snapshot is made after the checkpoint
-		require.Zero(t, s.end(errTerminated))
+		require.Zero(t, s.end(cli.ErrTerminated))
 
 		s = serve(t, "--data", data)
 		require.Contains(t, s.log.String(), "starting from a snapshot")
 		require.Equal(t, before, s.must("get", "leaders", "--at", "seq:10400", "-o", "json"))
 		require.Contains(t, s.must("get", "leaders", "g/c0"), "last")
 		require.Contains(t, s.must("get", "events", "--from", "seq:3", "--limit", "5", "-o", "jsonl"), `"verdict":"applied"`)
-		require.Zero(t, s.end(errTerminated))
+		require.Zero(t, s.end(cli.ErrTerminated))
 
 		require.NoError(t, os.RemoveAll(streamDir(t, data, "LEADERSHIP")))
 		ended := call(t.Context(), "", nil, "serve", "--listen", "127.0.0.1:0", "--data", data)
-		require.Equal(t, exitUnreachable, ended.code, ended.err)
+		require.Equal(t, cli.ExitUnreachable, ended.code, ended.err)
 		require.Contains(t, ended.err, "the journal has a hole") // reported by the seals or by the snapshots
 	})
 }

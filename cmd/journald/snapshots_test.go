@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 )
 
@@ -49,7 +50,7 @@ func TestPastState(t *testing.T) {
 		{"get", "leaders", "--at", "yesterday"}, {"get", "leaders", "--at", ""}, {"describe", "demo/web", "--at", "2999-01-01T00:00:00Z"}, {"history", "demo/web", "--at", "soon"},
 	} {
 		r := s.run(wrong...)
-		require.Equal(t, exitUsage, r.code, "%v: %s", wrong, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, "%v: %s", wrong, r.err)
 		require.Empty(t, r.out)
 	}
 }

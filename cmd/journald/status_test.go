@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 )
 
@@ -22,7 +23,7 @@ func TestStatusOfASingleInstance(t *testing.T) {
 	require.Contains(t, s.must("__complete", "member", "remove", ""), "one\n")
 
 	r := s.run("member", "remove", "one")
-	require.Equal(t, exitConflict, r.code)
+	require.Equal(t, cli.ExitConflict, r.code)
 	require.Contains(t, r.err, "this instance has no nats.cluster")
 }
 
@@ -32,10 +33,10 @@ func TestExitCodesOfMemberRemove(t *testing.T) {
 		code, text string
 		exit       int
 	}{
-		{404, "no-member", "the reason", exitUsage},
-		{404, "no-route", "too old for this command", exitUsage},
-		{409, "removal-refused", "the reason", exitConflict},
-		{503, "unavailable", "the reason", exitUnreachable},
+		{404, "no-member", "the reason", cli.ExitUsage},
+		{404, "no-route", "too old for this command", cli.ExitUsage},
+		{409, "removal-refused", "the reason", cli.ExitConflict},
+		{503, "unavailable", "the reason", cli.ExitUnreachable},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(c.status)

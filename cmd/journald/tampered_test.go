@@ -22,6 +22,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/archive/ledger"
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
@@ -70,7 +71,7 @@ func (s *exposedServer) currentView() *view.View {
 	s.t.Helper()
 	v := view.New()
 	r := export.NewReader("export", func(ctx context.Context) (io.ReadCloser, error) {
-		return (&remote{server: s.url, process: &process{}}).openExport(ctx, nil)
+		return (&cli.Remote{Server: s.url, Process: &cli.Process{}}).OpenExport(ctx, nil)
 	})
 	require.NoError(s.t, r.Each(s.t.Context(), 1, func(batch []journal.Record) error {
 		for i := range batch {
@@ -188,7 +189,7 @@ func TestTamperedStore(t *testing.T) {
 			c.tamper(s)
 			for _, args := range [][]string{{"verify", "-o", "jsonl"}, {"verify", "-o", "jsonl", "--key", key}} {
 				r := s.run(args...)
-				require.Equal(t, exitNegative, r.code, r.out+r.err)
+				require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 				require.True(t, hasViolation(t, r.out, c.says), "%s\nin\n%s", c.says, r.out)
 			}
 		})
@@ -213,7 +214,7 @@ func TestMissingRecord(t *testing.T) {
 		require.NoError(t, os.WriteFile(policy, []byte("flapping: 9\n"), 0o600))
 		for _, args := range [][]string{{"replay"}, {"export"}, {"whatif", "--policy", policy}, {"replay", "--as-scenario", "demo"}} {
 			r := s.run(args...)
-			require.Equal(t, exitUnreachable, r.code, "%v: %s", args, r.err)
+			require.Equal(t, cli.ExitUnreachable, r.code, "%v: %s", args, r.err)
 			require.Contains(t, r.err, "102 to 102 are missing", args)
 		}
 		r := s.run("get", "events", "--from", "seq:100", "--to", "seq:110")

@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
@@ -72,7 +73,7 @@ func TestCommandsOfATeam(t *testing.T) {
 	var out testenv.LogBuffer
 	ended := make(chan int)
 	go func() {
-		p := &process{out: &out, err: &out, environ: n.environ}
+		p := &cli.Process{Out: &out, Err: &out, Environ: n.environ}
 		ended <- execute(ctx, p, []string{"get", "leaders", "shop/web", "-w", "--token-file", filepath.Join(n.dir, "roleless")})
 	}()
 	defer func() { cancel(); <-ended }()

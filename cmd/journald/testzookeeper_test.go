@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
@@ -27,18 +28,18 @@ steps:
 	write("guarded", "policy: {authority: backend}"+steps)
 	write("shown", steps)
 	r := call(t.Context(), "", []string{"JOURNALD_ZOOKEEPER_SERVERS=" + server}, "test", "--backend", "zk", dir)
-	require.Equal(t, exitOK, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 	require.Regexp(t, `^skip  \S+/guarded.yaml: .*target cm: guarded: .*\nok    \S+/shown.yaml \(\S+\)\n$`, r.out)
 
 	write("wrong", steps+"  - expect:  {target: {cm: {restserver: {session: S2}}}}\n")
 	r = call(t.Context(), "", nil, "test", "--backend", "zk", "--zookeeper", server+"/below", dir)
-	require.Equal(t, exitNegative, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 	require.Contains(t, r.out, "expected S2")
 	require.Contains(t, r.err, "1 of 3 scenarios failed")
 
 	r = call(t.Context(), "", nil, "test", "--backend", "zk", "--zookeeper", "127.0.0.1:1", dir)
-	require.Equal(t, exitUnreachable, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitUnreachable, r.code, r.out+r.err)
 	r = call(t.Context(), "", nil, "test", "--backend", "zk", "--zookeeper", "nowhere:none", dir)
-	require.Equal(t, exitUsage, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitUsage, r.code, r.out+r.err)
 	require.Contains(t, r.err, "--zookeeper")
 }

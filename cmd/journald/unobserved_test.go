@@ -10,6 +10,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
@@ -27,10 +29,10 @@ func TestUnobservedElection(t *testing.T) {
 	s.must("publish", "watch", "kube-system", "target=kubernetes", "gap=true", "since="+since)
 	require.Regexp(t, `kube-system/scheduler +unknown`, s.must("get", "leaders"))
 	check := s.run("check")
-	require.Equal(t, checkWarning, check.code)
+	require.Equal(t, query.CheckWarning, check.code)
 	require.Contains(t, check.out, "NotObserved of kube-system: the leaders of 1 component are not known since ")
 	gaps := s.run("replay", "--gaps")
-	require.Equal(t, exitUnknown, gaps.code)
+	require.Equal(t, cli.ExitUnknown, gaps.code)
 	require.Contains(t, gaps.out, "not known: kubernetes was not observed")
 
 	s.must("publish", "watch", "kube-system", "target=kubernetes", "gap=true", "since="+since, "until="+time.Now().UTC().Format(time.RFC3339Nano))
@@ -77,7 +79,7 @@ func TestNoElectionIsNoAnswer(t *testing.T) {
 	s := serve(t)
 	s.must("publish", "pause", "ns", "actor=alice", "reason=test")
 	gaps := s.run("replay", "--gaps")
-	require.Contains(t, oneLine(gaps.out+gaps.err), "nothing is known about leaders")
+	require.Contains(t, cli.OneLine(gaps.out+gaps.err), "nothing is known about leaders")
 }
 
 func TestPauseOfAnObservedElectionIsRefusedAsAnEventToo(t *testing.T) {
@@ -87,7 +89,7 @@ func TestPauseOfAnObservedElectionIsRefusedAsAnEventToo(t *testing.T) {
 	for _, args := range [][]string{{"pause", "ns", "--reason", "test"}, {"publish", "pause", "ns", "actor=alice", "reason=test"}} {
 		refused := s.run(args...)
 		require.NotZero(t, refused.code)
-		require.Contains(t, oneLine(refused.out+refused.err), "only observes the elections of ns")
+		require.Contains(t, cli.OneLine(refused.out+refused.err), "only observes the elections of ns")
 	}
 	require.NotContains(t, s.must("get", "events", "ns"), "pause")
 }
@@ -127,7 +129,7 @@ func TestUnprovenLeader(t *testing.T) {
 		})
 		require.Contains(t, s.must("why", "g/c"), "The leader is unknown: no renewal was seen")
 		require.Contains(t, s.must("history", "g/c"), "not known")
-		require.Equal(t, exitUnknown, s.run("replay", "--gaps").code)
-		require.Equal(t, checkWarning, s.run("check").code)
+		require.Equal(t, cli.ExitUnknown, s.run("replay", "--gaps").code)
+		require.Equal(t, query.CheckWarning, s.run("check").code)
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -48,7 +49,7 @@ func TestEditedFile(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "edited.jsonl")
 			require.NoError(t, os.WriteFile(file, bytes.Join(edit(edited), nil), 0o600))
 			r := runVerify(t, "--file", file)
-			require.Equal(t, exitNegative, r.code, r.err)
+			require.Equal(t, cli.ExitNegative, r.code, r.err)
 			require.Regexp(t, `\n\d+ +file +\S*edited.jsonl: byte \d+, line \d+`, r.out)
 			require.Contains(t, r.err, "1 violation: ")
 		})
@@ -104,7 +105,7 @@ func TestTamperedRecords(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			file := l.file(c.tamper(slices.Clone(l.records)), l.key)
 			r := runVerify(t, "--file", file, "--checkpoint", kept, "--key", l.key.Verifier(), "-o", "jsonl")
-			require.Equal(t, exitNegative, r.code, r.err)
+			require.Equal(t, cli.ExitNegative, r.code, r.err)
 			for _, want := range c.says {
 				require.True(t, hasViolation(t, r.out, want), "%s\nin\n%s", want, r.out)
 			}
@@ -141,7 +142,7 @@ func TestCheckpointOfAnotherKey(t *testing.T) {
 	require.NoError(t, err)
 	file := l.file(l.records, other)
 	r := runVerify(t, "--file", file, "--checkpoint", l.keepCheckpoint(2500, other), "--key", l.key.Verifier(), "-o", "jsonl")
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.True(t, hasViolation(t, r.out, "0 key kept.note: open a signed checkpoint: not signed with a key that is trusted: it is signed by journald/b+"), r.out)
 	require.True(t, hasViolation(t, r.out, "3002 key the file's own checkpoint: open a signed checkpoint: not signed with a key that is trusted"), r.out)
 	require.Contains(t, r.err, "2 violations: ")
@@ -151,7 +152,7 @@ func TestCheckpointOfAnotherKey(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(edited, bytes.Replace(text, []byte("2500"), []byte("2501"), 1), 0o600))
 	r = runVerify(t, "--file", file, "--checkpoint", edited, "--key", l.key.Verifier(), "--key", other.Verifier(), "-o", "jsonl")
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.True(t, hasViolation(t, r.out, "0 key it was edited after it was signed"), r.out)
 }
 
@@ -162,7 +163,7 @@ func TestCheckpointOfAnotherJournal(t *testing.T) {
 	another := &testJournal{t: t, key: l.key, records: slices.Clone(l.records)}
 	another.records[3].Time = another.records[3].Time.Add(1)
 	r := runVerify(t, "--file", l.file(l.records, nil), "--checkpoint", another.keepCheckpoint(500, l.key), "--key", l.key.Verifier(), "-o", "jsonl")
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.True(t, hasViolation(t, r.out, "500 root no claim before it was there to compare with"), r.out)
 }
 
@@ -184,7 +185,7 @@ func TestVerifyRedactedFile(t *testing.T) {
 	text := string(l.redacted())
 	for _, size := range []int{len(l.records), 500} {
 		r := call(t.Context(), text, nil, "verify", "--file", "-", "--checkpoint", l.keepCheckpoint(size, l.key), "--key", l.key.Verifier())
-		require.Equal(t, exitOK, r.code, r.out+r.err)
+		require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 		require.Contains(t, r.err, "3 recorded hash values")
 		require.Regexp(t, `; \d+ records redacted, so their content can't be checked`, r.err)
 		require.Contains(t, r.err, l.checkpoint(len(l.records)).Root.String())
@@ -192,7 +193,7 @@ func TestVerifyRedactedFile(t *testing.T) {
 	l.records[3].Time = l.records[3].Time.Add(1)
 	for _, size := range []int{len(l.records), 500} {
 		r := call(t.Context(), text, nil, "verify", "--file", "-", "--checkpoint", l.keepCheckpoint(size, l.key), "--key", l.key.Verifier())
-		require.Equal(t, exitNegative, r.code, r.out+r.err)
+		require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 	}
 }
 
@@ -259,7 +260,7 @@ func TestCheckpointInFile(t *testing.T) {
 		return nil
 	})
 	r = runVerify(t, "--file", file, "-o", "jsonl")
-	require.Equal(t, exitNegative, r.code, r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
 	require.True(t, hasViolation(t, r.out, "3002 root the records up to here are not those that the file's own checkpoint sealed"), r.out)
 }
 
@@ -271,7 +272,7 @@ func TestForgedRedactedRecord(t *testing.T) {
 	l.forge(file)
 	for _, more := range [][]string{nil, {"--checkpoint", l.keepCheckpoint(2500, l.key)}, {"--checkpoint", l.keepCheckpoint(len(l.records), l.key)}} {
 		forged := call(t.Context(), "", nil, append([]string{"proof", "2", "--file", file, "--key", key}, more...)...)
-		require.Equal(t, exitNegative, forged.code, forged.out)
+		require.Equal(t, cli.ExitNegative, forged.code, forged.out)
 		require.Empty(t, forged.out)
 		require.Contains(t, forged.err, "record 2 is redacted")
 		require.Contains(t, forged.err, "its content in this file can't be proven")

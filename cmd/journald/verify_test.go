@@ -12,6 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/audit"
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/sim/generate"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
@@ -99,7 +101,7 @@ func TestVerify(t *testing.T) {
 	l := newTestJournal(t)
 	file, kept := l.file(l.records, l.key), l.keepCheckpoint(2500, l.key)
 	r := runVerify(t, "--file", file, "--checkpoint", kept, "--key", l.key.Verifier())
-	require.Equal(t, exitOK, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 	require.Empty(t, r.out)
 	require.Contains(t, r.err, "No violations: 3002 records until ")
 	require.Contains(t, r.err, "9 recorded hash values")
@@ -107,8 +109,8 @@ func TestVerify(t *testing.T) {
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	r = call(t.Context(), string(text), nil, "verify", "--file", "-", "-o", "json")
-	require.Equal(t, exitOK, r.code, r.err)
-	var said verifyReport
+	require.Equal(t, cli.ExitOK, r.code, r.err)
+	var said audit.VerifyReport
 	require.NoError(t, json.Unmarshal([]byte(r.out), &said))
 	require.EqualValues(t, 3002, said.Summary.Records)
 	require.Empty(t, said.Violations)
@@ -131,7 +133,7 @@ func TestVerifyInvalidFlags(t *testing.T) {
 		{[]string{"--file", file, "--checkpoint", file, "--key", l.key.Verifier()}, "is not a checkpoint"},
 	} {
 		r := runVerify(t, c.args...)
-		require.Equal(t, exitUsage, r.code, "%v: %s", c.args, r.err)
+		require.Equal(t, cli.ExitUsage, r.code, "%v: %s", c.args, r.err)
 		require.Contains(t, r.err, c.says)
 	}
 }
@@ -140,9 +142,9 @@ func TestVerifyInvalidFlags(t *testing.T) {
 func TestTerminatedCommands(t *testing.T) {
 	name, _ := exportedFile(t, generate.Source{Seed: 1, Records: 700}, export.Options{})
 	ctx, end := context.WithCancelCause(t.Context())
-	end(errTerminated)
+	end(cli.ErrTerminated)
 	for _, args := range [][]string{{"verify"}, {"replay", "--gaps"}, {"whatif", "--policy", "/dev/null"}} {
-		require.Equal(t, exitTerminated, call(ctx, "", nil, append(args, "--file", name)...).code, args)
+		require.Equal(t, cli.ExitTerminated, call(ctx, "", nil, append(args, "--file", name)...).code, args)
 	}
 }
 
@@ -156,9 +158,9 @@ func TestInterruptedVerify(t *testing.T) {
 	t.Parallel()
 	l := newTestJournal(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(errInterrupted)
+	cancel(cli.ErrInterrupted)
 	r := call(ctx, "", nil, "verify", "--file", l.file(l.records, nil))
-	require.Equal(t, exitInterrupted, r.code)
+	require.Equal(t, cli.ExitInterrupted, r.code)
 	require.Contains(t, r.err, "Interrupted: verify is complete up to record ")
 }
 
@@ -169,9 +171,9 @@ func TestVerifyServer(t *testing.T) {
 	s.must("publish", "grant", "demo/web", "candidate=x", "session=S1", "--wait", "applied")
 	s.must("publish", "confirm", "demo/web", "candidate=x", "session=S1", "address=http://x", "--wait", "published")
 	r := s.run("verify")
-	require.Equal(t, exitOK, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 	require.Regexp(t, `^No violations: \d+ records until .*, 1 target\. Root `, r.err)
-	require.Equal(t, exitUnreachable, s.run("verify", "--server", "http://127.0.0.1:1").code)
+	require.Equal(t, cli.ExitUnreachable, s.run("verify", "--server", "http://127.0.0.1:1").code)
 }
 
 // A target with another leader is a violation of the record that set its
@@ -184,7 +186,7 @@ func TestVerifyWithDifferentTarget(t *testing.T) {
 	s.must("diff") // waits until the bucket is written
 	s.write("demo.web", `{"sequence":1,"epoch":1,"phase":"confirmed","leader":{"session":"S9","address":"http://y"}}`)
 	r := s.run("verify")
-	require.Equal(t, exitNegative, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
 	require.Regexp(t, `(?m)^\d+ +target +of demo/web: kv differs: other-leader; `, r.out)
 	require.Contains(t, r.err, "1 violation: ")
 }
@@ -193,10 +195,10 @@ func TestVerifyWithDifferentTarget(t *testing.T) {
 func TestVerifyWithoutCluster(t *testing.T) {
 	s := serveWithoutCluster(t)
 	r := s.run("verify")
-	require.Equal(t, exitUnreachable, r.code, r.out+r.err)
+	require.Equal(t, cli.ExitUnreachable, r.code, r.out+r.err)
 	require.Contains(t, r.err, "g/web at cm can't be read: ")
 	require.Regexp(t, `(?m)^No known violations: .*, 1 target; 1 target can't be read\.`, r.err)
 	r = s.run("verify", "-o", "json")
-	require.Equal(t, exitUnreachable, r.code, r.err)
+	require.Equal(t, cli.ExitUnreachable, r.code, r.err)
 	require.Contains(t, r.out, `"unread": 1`)
 }

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // releaseVersion is set with -ldflags -X in release builds. Go would derive the
@@ -19,7 +21,7 @@ func versions() (version, revision string) {
 	if !ok {
 		return version, revision
 	}
-	version = firstNonEmpty(releaseVersion, info.Main.Version, version)
+	version = cli.FirstNonEmpty(releaseVersion, info.Main.Version, version)
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" {
 			revision = s.Value
@@ -37,32 +39,32 @@ func versionLine() string {
 	return fmt.Sprintf("journald %s (%s)\n", version, revision)
 }
 
-func newVersion(p *process) *cobra.Command {
+func newVersion(p *cli.Process) *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version and the revision of this program",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			out, err := newPrinter(p.out, format)
+			out, err := cli.NewPrinter(p.Out, format)
 			if err != nil {
 				return err
 			}
 
 			version, revision := versions()
 			value := map[string]string{"version": version, "revision": revision}
-			switch out.format {
+			switch out.Format {
 			case "jsonl":
-				return writeJSON(p.out, value, "\n")
+				return cli.WriteJSON(p.Out, value, "\n")
 			case "json":
-				return out.json(value)
+				return out.JSON(value)
 			case "yaml":
-				return out.yaml(value)
+				return out.YAML(value)
 			}
-			_, err = fmt.Fprint(p.out, versionLine())
+			_, err = fmt.Fprint(p.Out, versionLine())
 			return err
 		},
 	}
-	addOutputFlag(c, &format)
+	cli.AddOutputFlag(c, &format)
 	return c
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
 
@@ -25,7 +26,7 @@ func TestLogInJSONHasTheFatalError(t *testing.T) {
 	data := t.TempDir()
 	serve(t, "--data", data)
 	r := call(t.Context(), "", nil, "serve", "--data", data, "--listen", "127.0.0.1:0", "--log-format", "json")
-	require.Equal(t, exitConflict, r.code)
+	require.Equal(t, cli.ExitConflict, r.code)
 
 	var record map[string]string
 	require.NoError(t, json.Unmarshal([]byte(r.err), &record), r.err)
@@ -43,7 +44,7 @@ func TestAgentLogInJSON(t *testing.T) {
 	r := <-replaced.ended
 	replaced.ended <- r
 
-	require.Equal(t, exitConflict, r.code)
+	require.Equal(t, cli.ExitConflict, r.code)
 	require.Contains(t, r.err, "another process has joined by this name")
 	for line := range strings.Lines(r.err) {
 		require.True(t, jsontext.Value(line).IsValid(), line)
@@ -72,7 +73,7 @@ groups:
 	s.must("publish", "grant", "shop/web", "candidate=a", "session=S1")
 	s.must("publish", "confirm", "shop/web", "candidate=a", "session=S1", "address=http://a")
 	s.awaitText("/v1/groups/shop", "TargetFailing")
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 
 	s = serve(t, "--data", data, "--kubeconfig", "no-such-file")
 	s.awaitText("/v1/groups/shop", "without the configuration file")
@@ -80,13 +81,13 @@ groups:
 	require.Contains(t, s.run("check").out, "managed elections from one (groups: 2)")
 	require.Contains(t, s.log.String(), "started without the configuration file of the last run")
 	s.awaitText("/v1/groups/g", `"election":"managed"`)
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	s = serve(t, "--data", data, "--config", file)
 	for _, removed := range []string{"managed election", "target cm"} {
 		wait.Until(t, "the log names the "+removed, func() bool { return strings.Contains(s.log.String(), `removed="`+removed) })
 	}
-	require.Zero(t, s.end(errTerminated))
+	require.Zero(t, s.end(cli.ErrTerminated))
 	require.NotContains(t, serve(t, "--data", data).run("check").out, "this instance has no configuration file")
 }

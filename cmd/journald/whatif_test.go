@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 func otherPolicy(t *testing.T, text string) string {
@@ -28,9 +30,9 @@ func TestWhatifInvalidPolicy(t *testing.T) {
 		"policy: {confirmWithin: 1s}\n": "policy",
 	} {
 		r := call(t.Context(), "", nil, "whatif", "--policy", otherPolicy(t, text), "--file", file)
-		require.Equal(t, exitUsage, r.code, "%s: %s", text, r.out+r.err)
+		require.Equal(t, cli.ExitUsage, r.code, "%s: %s", text, r.out+r.err)
 		require.Contains(t, r.err, says)
 	}
-	require.Equal(t, exitUsage, call(t.Context(), "", nil, "whatif", "--file", file).code)
-	require.Equal(t, exitUsage, call(t.Context(), "", nil, "whatif", "--policy", "nowhere.yaml", "--file", file).code)
+	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "whatif", "--file", file).code)
+	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "whatif", "--policy", "nowhere.yaml", "--file", file).code)
 }

@@ -1,0 +1,265 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/replay/seal"
+)
+
+// checkpointReader loads checkpoints from the server or from files, and
+// verifies their signatures. The commands checkpoint, proof and verify share
+// it.
+//
+// A checkpoint is the signed Merkle root of the first N records of the journal,
+// like a signed tree head in Certificate Transparency. An auditor with a saved
+// checkpoint can later detect any change to those records.
+//
+// Signatures are verified with the keys given in --key. Without that flag, the
+// key that is offered with the checkpoint is trusted, which does not protect
+// against a dishonest server.
+type checkpointReader struct {
+	*cli.Remote
+	keys   []string // trusted public keys, from --key
+	format string
+}
+
+func newCheckpoint(r *cli.Remote) *cobra.Command {
+	s := &checkpointReader{Remote: r}
+	var save, extends string
+	c := &cobra.Command{
+		Use:   "checkpoint",
+		Short: "Print the newest signed checkpoint, to keep it elsewhere",
+		Long: "Print the newest checkpoint: the number of records, and a signed hash of all of them.\n" +
+			"Keep it elsewhere. It shows later whether any of these records has changed:\n" +
+			"  one record       journald proof SEQUENCE --checkpoint FILE\n" +
+			"  all of them      journald checkpoint --extends FILE   (fast, by a proof)\n" +
+			"                   journald verify --checkpoint FILE    (reads each record)\n\n" +
+			"Keep the public key too, and pass it with --key. Without --key the key of the server is\n" +
+			"trusted. journald makes a checkpoint every 10,000 records, and a minute after a record.",
+		Example: "  journald checkpoint --save journal.note\n" +
+			"  journald checkpoint --extends journal.note --key journald/a+7d1f2a30+AbC…",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return s.printNewest(c.Context(), save, extends)
+		},
+	}
+
+	s.addKeyFlag(c)
+	c.Flags().StringVar(&save, "save", "", "write the checkpoint to a new `FILE`")
+	c.Flags().StringVar(&extends, "extends", "",
+		"check that the journal still has all records of the older checkpoint in `FILE`; "+
+			"exit with 1 if not")
+	c.Flags().StringVarP(&s.format, "output", "o", "note", "note, json")
+	cli.CompleteFlag(c, "output", cobra.FixedCompletions([]string{"note", "json"}, cli.NoFileCompletion))
+	return c
+}
+
+func (r *checkpointReader) addKeyFlag(c *cobra.Command) {
+	c.Flags().StringArrayVar(&r.keys, "key", nil,
+		"trusted public `KEY` of checkpoints, as name+hash+base64 (repeatable)")
+}
+
+// printNewest prints the server's newest checkpoint, or writes it to savePath
+// if that is set. If olderPath is set, it first verifies that the journal has
+// only been appended to since the checkpoint in that file.
+func (r *checkpointReader) printNewest(ctx context.Context, savePath, olderPath string) error {
+	if err := cli.CheckFormat(r.format, "note", "json"); err != nil {
+		return err
+	}
+
+	var older *seal.Checkpoint
+	if olderPath != "" {
+		var err error
+		if older, err = r.readCheckpoint(ctx, olderPath); err != nil {
+			return err
+		}
+	}
+
+	newest, verified, err := r.fetchNewest(ctx, older)
+	if err != nil {
+		return err
+	}
+	if older != nil {
+		if err := verified.Extends(*older, newest.Consistency.Hashes); err != nil {
+			return cli.NegativeAnswer(err)
+		}
+	}
+
+	if err := r.writeCheckpoint(newest, savePath); err != nil {
+		return err
+	}
+
+	fmt.Fprintf(r.Err, "%s sealed by %s.\n", sealedText(verified.Size), cli.Printable(verified.Origin))
+	if older != nil {
+		fmt.Fprintf(r.Err, "The records of %s are unchanged.\n", olderPath)
+	}
+	r.printKeyHint("the server", newest.Key)
+	return nil
+}
+
+func sealedText(n uint64) string {
+	if n == 1 {
+		return "The first record is"
+	}
+	return "The " + words.FirstRecords(n) + " are"
+}
+
+// writeCheckpoint prints c or, if path is set, writes it to a new file. It
+// never overwrites a file, which may hold the only copy of an older checkpoint.
+func (r *checkpointReader) writeCheckpoint(c *api.Checkpoint, path string) error {
+	text := []byte(c.SignedNote)
+	if r.format == "json" {
+		var b bytes.Buffer
+		if err := (&cli.Printer{Out: &b, Format: "json"}).JSON(c); err != nil {
+			return err
+		}
+		text = b.Bytes()
+	}
+	if path == "" {
+		_, err := r.Out.Write(text)
+		return err
+	}
+
+	//nolint:gosec // a checkpoint is public
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, os.ErrExist) {
+		return cli.UsageError(fmt.Errorf("%s exists; keep the older checkpoint and choose another name",
+			path))
+	}
+	if err != nil {
+		return cli.UsageError(fmt.Errorf("save the checkpoint: %w", err))
+	}
+
+	_, err = f.Write(text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return fmt.Errorf("save the checkpoint: %w", err)
+	}
+	return nil
+}
+
+// printKeyHint prints the public key that was used because there was no --key.
+func (r *checkpointReader) printKeyHint(source, key string) {
+	if len(r.keys) == 0 {
+		fmt.Fprintf(r.Err,
+			"Signed with the key of %s. To check it against a key from elsewhere, use --key:\n  %s\n",
+			source, cli.Printable(key))
+	}
+}
+
+// trustedKeys returns the keys in --key. If there are none, it returns the key
+// that the server states.
+func (r *checkpointReader) trustedKeys(offeredKey string) []string {
+	if len(r.keys) > 0 {
+		return r.keys
+	}
+	return []string{offeredKey}
+}
+
+// fetchNewest returns the server's newest checkpoint, both as it was sent and
+// in verified, parsed form. If older is not nil, the response also contains a
+// consistency proof from older, which the caller must check.
+func (r *checkpointReader) fetchNewest(
+	ctx context.Context, older *seal.Checkpoint,
+) (*api.Checkpoint, seal.Checkpoint, error) {
+	var response api.Checkpoint
+	if err := r.Get(ctx, "/v1/checkpoint", &response); err != nil {
+		return nil, seal.Checkpoint{}, err
+	}
+
+	c, err := r.verifyNote([]byte(response.SignedNote), response.Key)
+	if err != nil || older == nil {
+		return &response, c, err
+	}
+
+	// No proof can exist for a truncated journal, so report that case before
+	// asking for one.
+	if c.Size < older.Size {
+		return nil, c, cli.NegativeAnswer(shrunkError(c.Size, older.Size))
+	}
+
+	path := "/v1/checkpoint?from=" + strconv.FormatUint(older.Size, 10)
+	if err := r.Get(ctx, path, &response); err != nil {
+		return nil, c, err
+	}
+	if response.Consistency == nil {
+		return nil, c, cli.UnreachableError(fmt.Errorf(
+			"the answer of %s lacks the requested proof; it may be an older version", r.Server))
+	}
+
+	// The second response may carry a newer checkpoint than the first.
+	c, err = r.verifyNote([]byte(response.SignedNote), response.Key)
+	return &response, c, err
+}
+
+// shrunkError returns the error for a journal that has lost its newest records.
+func shrunkError(currentSize, earlierSize uint64) error {
+	return fmt.Errorf(
+		"%w: the journal has %d sealed records and once had %d: records are missing at its end",
+		seal.ErrAltered, currentSize, earlierSize)
+}
+
+// verifyNote verifies and parses a signed checkpoint. If no trusted key has
+// signed it, the error has the exit code for a negative answer.
+func (r *checkpointReader) verifyNote(note []byte, offeredKey string) (seal.Checkpoint, error) {
+	c, err := seal.Open(note, r.trustedKeys(offeredKey)...)
+	switch {
+	case errors.Is(err, seal.ErrUnknownKey), errors.Is(err, seal.ErrAltered):
+		return c, cli.NegativeAnswer(err)
+	case err != nil:
+		return c, cli.UsageError(err)
+	}
+	return c, nil
+}
+
+// readCheckpoint reads a checkpoint from a file. The file has the signed text,
+// or the output of -o json. The signed text does not contain the public key, so
+// without --key the key of the server is used.
+func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
+	text, err := utf8text.ReadFile(file)
+	if err != nil {
+		return nil, cli.UsageError(fmt.Errorf("read the checkpoint: %w", err))
+	}
+
+	var saved api.Checkpoint
+	if bytes.HasPrefix(text, []byte("{")) {
+		if err := json.Unmarshal(text, &saved); err != nil {
+			return nil, cli.UsageError(fmt.Errorf("%s is not a checkpoint: %w", file, err))
+		}
+		text = []byte(saved.SignedNote)
+	}
+
+	if saved.Key == "" && len(r.keys) == 0 {
+		var newest api.Checkpoint
+		err := r.Get(ctx, "/v1/checkpoint", &newest)
+		if p, ok := errors.AsType[*cli.Problem](err); ok && p.Type == api.ProblemPrefix+"not-sealed" {
+			return nil, cli.UsageError(fmt.Errorf(
+				"%s: the server has no checkpoint yet, so its key is unknown; use --key", file))
+		}
+		if err != nil {
+			return nil, err
+		}
+		saved.Key = newest.Key
+	}
+
+	c, err := r.verifyNote(text, saved.Key)
+	if errors.Is(err, seal.ErrUnknownKey) && len(r.keys) == 0 {
+		return nil, cli.UsageError(fmt.Errorf("%s: %w, which is not that of the server; use --key",
+			file, err))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return &c, nil
+}

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/node/offline"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// offlineTimeout takes the place of --timeout, since no network can hang.
+const offlineTimeout = 24 * time.Hour
+
+// Answer runs a question about the moment at, which may be unset. With --file the requests
+// of ask go to that file, whose present is its last record.
+func (s *Source) Answer(ctx context.Context, at *AsOfFlag, ask func() error) error {
+	if s.File == "" {
+		return ask()
+	}
+	position, err := ParsePosition("at", &at.WhenFlag, time.Now())
+	if err != nil {
+		return err
+	}
+	j, err := offline.Open(ctx, func(fn func([]journal.Record) error) error { return s.ReadFile(ctx, fn) }, nil)
+	if err != nil {
+		return err
+	}
+
+	last, end := j.End()
+	if position.Sequence > last || position.Time.After(end) {
+		err = UsageError(fmt.Errorf("--at %s is after the newest record of %s: seq:%d, of %s", at.Text, s.File, last, end.Format(time.RFC3339)))
+	} else {
+		s.clientOnce.Do(func() { s.client = &http.Client{Transport: j} })
+		s.Server, s.TokenFile, s.Timeout, at.asOf = "http://localhost", "", offlineTimeout, end
+		err = ask()
+	}
+	closeErr := j.Close()
+	return cmp.Or(err, closeErr)
+}
+
+// ReadFile passes the records of --file to fn, in batches.
+func (s *Source) ReadFile(ctx context.Context, fn func([]journal.Record) error) error {
+	reader := s.Reader()
+	progress := s.NewProgress("read", reader.Last)
+	err := reader.EachFast(ctx, 0, func(records []journal.Record) error {
+		progress.Advance(records[len(records)-1].Sequence)
+		progress.Print()
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return fn(records)
+	})
+	if err := progress.Finish(ctx, err, NotResumable); err != nil {
+		return err
+	}
+	progress.Clear()
+	return nil
+}

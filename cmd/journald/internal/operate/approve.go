@@ -1,0 +1,140 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// newApprove returns `journald approve`. A policy can impose a two-person rule
+// on operators' orders, such as a transfer of leadership. Such an order is
+// stored as pending, and has no effect until a second identity approves it. A
+// pending order is identified by its sequence in the journal.
+func newApprove(r *cli.Remote) *cobra.Command {
+	o := &operatorCommand{Remote: r, kind: "approve"}
+	c := o.newCommand(1, "approve [SEQUENCE]", "Approve a pending order, or list them",
+		"Approve an order that policy.approvals holds. It takes effect at once. You need the right\n"+
+			"to give that order, and must not be its sender. "+
+			"Without SEQUENCE, list the pending orders.",
+		"  journald approve\n  journald approve 1204 --dry-run\n  journald approve 1204")
+	c.Args = cobra.MaximumNArgs(1)
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return o.listPending(c.Context())
+		}
+		return o.answer(c.Context(), args[0])
+	}
+	return c
+}
+
+func newReject(r *cli.Remote) *cobra.Command {
+	o := &operatorCommand{Remote: r, kind: "reject"}
+	c := o.newCommand(1, "reject SEQUENCE", "Reject a pending order",
+		"Reject an order that policy.approvals holds, or take back your own.",
+		"  journald reject 1204 --reason \"not during the sale\"")
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(c *cobra.Command, args []string) error { return o.answer(c.Context(), args[0]) }
+	return c
+}
+
+// answer approves or rejects, depending on o.kind, the pending order with the
+// sequence in argument ("1204" or "seq:1204").
+func (o *operatorCommand) answer(ctx context.Context, argument string) error {
+	sequence, err := strconv.ParseUint(strings.TrimPrefix(argument, "seq:"), 10, 64)
+	if err != nil || sequence == 0 {
+		return cli.UsageError(fmt.Errorf(
+			"%q is not a sequence; `journald approve` lists the pending orders", argument))
+	}
+	path := fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind)
+	const noScope = "" // the pending order already names its group
+	return o.submit(ctx, path, noScope, func([]byte) (journal.Event, error) {
+		return o.answerEvent(ctx, sequence)
+	})
+}
+
+// answerEvent builds the event that the server will store for the approval or
+// rejection, so that it can be signed with --signing-key. The event is derived
+// from the pending order, which is therefore fetched first.
+func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (journal.Event, error) {
+	var pending api.Approvals
+	if err := o.Get(ctx, "/v1/approvals", &pending); err != nil {
+		return journal.Event{}, err
+	}
+
+	i := slices.IndexFunc(pending.Approvals, func(p api.PendingOrder) bool {
+		return p.Sequence == sequence
+	})
+	if i < 0 {
+		return journal.Event{}, cli.NegativeAnswer(fmt.Errorf(
+			"record %d is not pending; `journald approve` lists the orders that are", sequence))
+	}
+
+	order, err := journal.Decode(pending.Approvals[i].Event)
+	if err != nil || journal.AsOrder(order.Data) == nil {
+		invalid := fmt.Errorf("record %d is not a valid order", sequence)
+		return order, cli.UnreachableError(errors.Join(invalid, err))
+	}
+	answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
+	return answer.Event(sequence, &order, o.kind == "approve"), nil
+}
+
+func (o *operatorCommand) listPending(ctx context.Context) error {
+	out, err := cli.NewPrinter(o.Out, o.format)
+	if err != nil {
+		return err
+	}
+
+	var pending api.Approvals
+	if err := o.Get(ctx, "/v1/approvals", &pending); err != nil {
+		return err
+	}
+
+	sequence := func(p *api.PendingOrder) string { return strconv.FormatUint(p.Sequence, 10) }
+	l := cli.NewListing(pending.Approvals, []cli.Column[api.PendingOrder]{
+		{Header: "SEQUENCE", Cell: sequence},
+		{Header: "ORDER", Cell: func(p *api.PendingOrder) string { return p.Kind }},
+		{Header: "ABOUT", Cell: func(p *api.PendingOrder) string {
+			return strings.TrimSuffix(p.Group+"/"+p.Component, "/")
+		}},
+		{Header: "ACTOR", Cell: func(p *api.PendingOrder) string { return p.Actor }},
+		{Header: "UNTIL", Cell: func(p *api.PendingOrder) string {
+			return p.ExpiresAt.UTC().Format(time.RFC3339)
+		}},
+		{Header: "DETAILS", Cell: orderDetails},
+	}, sequence)
+	if len(l.Rows) == 0 {
+		fmt.Fprintln(o.Err, "No order is pending.")
+	}
+	return out.Print(l)
+}
+
+// orderDetails formats the data of an order as sorted key=value pairs. It omits
+// the actor, which has its own column.
+func orderDetails(p *api.PendingOrder) string {
+	var event struct {
+		Data map[string]jsontext.Value `json:"data"`
+	}
+	if json.Unmarshal(p.Event, &event) != nil {
+		return string(p.Event)
+	}
+	delete(event.Data, "actor")
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(event.Data)) {
+		pairs = append(pairs, name+"="+string(event.Data[name]))
+	}
+	return strings.Join(pairs, " ")
+}

@@ -1,0 +1,234 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/view"
+)
+
+// newHistory returns `journald history`, a shorthand for `journald get terms`
+// with a single component. A term is the period in which one candidate leads,
+// from its grant to its revoke or the next grant.
+func newHistory(r *cli.Remote) *cobra.Command {
+	g := &getCommand{GroupReader: cli.GroupReader{Remote: r}}
+	c := &cobra.Command{
+		Use:   "history GROUP/COMPONENT",
+		Short: "List the terms of a component, newest first",
+		Example: "  journald history flink-prod/restserver\n" +
+			"  journald history flink-prod/restserver --at -24h",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: cli.CompleteComponent(r),
+	}
+	from := cli.AddSource(c, r)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		run := func(name string) error {
+			if _, _, err := cli.ParseComponent(name); err != nil {
+				return err
+			}
+			return g.run(c.Context(), "terms", name)
+		}
+		return from.Answer(c.Context(), &g.At, func() error { return evenIfForgotten(c.Context(), r, args[0], &g.At.WhenFlag, run) })
+	}
+
+	c.Flags().SetNormalizeFunc(cli.SinceAndUntil)
+	c.Flags().Var(&g.from, "from", "only the terms that lasted until `WHEN` or longer: 30d, "+cli.WhenForms)
+	cli.AddOutputFlag(c, &g.format)
+	cli.AddNoHeadersFlag(c, &g.noHeaders)
+	cli.AddAtFlag(c, &g.At)
+	c.Flags().IntVar(&g.limit, "limit", 0, "maximum number of terms (default all)")
+	return c
+}
+
+func (g *getCommand) listTerms(ctx context.Context, group, component string) (*cli.Listing, error) {
+	rows, err := g.ComponentRows(ctx, group, component)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []componentTerm
+	for _, r := range rows {
+		terms, unknown, err := g.readTerms(ctx, r.Group, r.Component)
+		if err != nil {
+			return nil, err
+		}
+
+		name := r.Group + "/" + r.Component
+		for _, t := range terms {
+			state := "ended"
+			if t.Ended.IsZero() {
+				state = r.DisplayState()
+			}
+			all = append(all, componentTerm{
+				About:     name,
+				Group:     r.Group,
+				Component: name,
+				State:     state,
+				Term:      t,
+				endedUnseen: t.Reason == view.RestoreReason || t.Reason == words.Superseded && slices.ContainsFunc(unknown,
+					func(p view.Interruption) bool { return t.Ended.After(p.Since) && !t.Ended.After(p.Until) }),
+			})
+		}
+	}
+
+	// Without authentication a sender can claim any name. The column is
+	// therefore shown by default only if the server has verified a sender.
+	hasVerified := slices.ContainsFunc(all, func(t componentTerm) bool {
+		return strings.HasSuffix(t.Sender, " (verified)")
+	})
+	columns := append(termColumns(g.At.Now()), cli.Column[componentTerm]{
+		Header: "SENDER",
+		Wide:   !hasVerified,
+		Cell:   func(t *componentTerm) string { return cli.OrDash(t.Sender) },
+	})
+
+	l := cli.NewListing(all, columns, func(t *componentTerm) string {
+		return t.About + "@" + cli.EpochText(t.Epoch)
+	})
+	if g.format != "wide" {
+		shortenHolders(l, columnIndex(l, "HOLDER"))
+	}
+	l.EmptyText = "The journal has no terms. " +
+		"`journald get events --kind watch` lists the leaders that targets showed."
+	return l, nil
+}
+
+// componentTerm is a term of a component. About, Group and State have the same
+// meaning in `get leaders` and `describe`.
+type componentTerm struct {
+	About     string `json:"about"` // GROUP/COMPONENT
+	Group     string `json:"group"`
+	Component string `json:"component"` // the same as About, for older scripts
+	State     string `json:"state"`     // of the component while the term is open, then ended
+	api.Term
+
+	endedUnseen bool // it has ended at some time while its leader was not known
+}
+
+func termColumns(now time.Time) []cli.Column[componentTerm] {
+	return []cli.Column[componentTerm]{
+		{Header: "COMPONENT", Cell: func(t *componentTerm) string { return t.About }},
+		{Header: "EPOCH", Cell: func(t *componentTerm) string { return cli.EpochText(t.Epoch) }},
+		{Header: "HOLDER", Cell: func(t *componentTerm) string { return t.Candidate }},
+		{Header: "SINCE", Cell: func(t *componentTerm) string {
+			return t.Since.UTC().Format(time.RFC3339)
+		}},
+		{Header: "LASTED", TimeDependent: true, Cell: func(t *componentTerm) string {
+			return t.length(now)
+		}},
+		{Header: "CONFIRMED", Cell: (*componentTerm).confirmationDelay},
+		{Header: "END", Cell: (*componentTerm).endReason},
+		{Header: "ADDRESS", Wide: true, Cell: func(t *componentTerm) string {
+			return cli.OrDash(t.Address)
+		}},
+		{Header: "SESSION", Wide: true, Cell: func(t *componentTerm) string { return t.Session }},
+	}
+}
+
+// length returns the duration of the term. An open term is measured up to now.
+func (t *componentTerm) length(now time.Time) string {
+	length := cli.FormatDuration(cmp.Or(t.Ended, t.Stopped, now).Sub(t.Since))
+	if t.endedUnseen {
+		return "<" + length
+	}
+	return length
+}
+
+// confirmationDelay returns how long the leader took, after its election, to
+// confirm its address.
+func (t *componentTerm) confirmationDelay() string {
+	if t.IsLate {
+		return "reported late"
+	}
+	if t.IsConfirmLost {
+		return notKnown
+	}
+	if t.ConfirmedAt.IsZero() {
+		return "never"
+	}
+	return "after " + cli.FormatDuration(t.ConfirmedAt.Sub(t.Since))
+}
+
+func (t *componentTerm) endReason() string {
+	if t.Ended.IsZero() && t.State == "unknown" {
+		return "not known"
+	}
+	if t.Ended.IsZero() && t.Cause != nil {
+		return t.Cause.Says
+	}
+	if t.Ended.IsZero() && (t.State == "lapsed" || t.State == "released") {
+		return "open, but " + t.State
+	}
+	if t.Ended.IsZero() {
+		return "open"
+	}
+	if t.Cause != nil { // an older server has none
+		return t.Cause.Says
+	}
+	return t.Reason
+}
+
+// readTerms returns the terms of a component, up to the limit, and the periods for which they are unknown.
+func (g *getCommand) readTerms(ctx context.Context, group, component string) (all []api.Term, unknown []view.Interruption, _ error) {
+	const pageSize = 1000
+	from, err := cli.ParsePosition("from", &g.from, time.Now())
+	if err != nil {
+		return nil, nil, err
+	}
+	isOlder := func(t api.Term) bool { return t.EndSequence != 0 && from.Before(t.EndSequence, t.Ended) }
+	cursor := ""
+	for {
+		size := pageSize
+		if g.limit > 0 {
+			size = min(size, g.limit-len(all))
+		}
+
+		var page api.History
+		path := cli.ComponentPath(group, component) + "/history?limit=" + strconv.Itoa(size) +
+			"&cursor=" + url.QueryEscape(cursor)
+		if err := g.Get(ctx, g.At.AddTo(path), &page); err != nil {
+			return nil, nil, err
+		}
+		if cursor == "" {
+			g.warnIfIncomplete(&page)
+			unknown = page.UnobservedPeriods
+		}
+
+		if i := slices.IndexFunc(page.Terms, isOlder); i >= 0 {
+			return append(all, page.Terms[:i]...), unknown, nil
+		}
+		all = append(all, page.Terms...)
+		if page.OlderLost {
+			fmt.Fprintf(g.Err, "%s: older terms are not known, because the archive has lost records.\n", cli.Printable(group+"/"+component))
+		}
+
+		cursor = page.Next
+		limitReached := g.limit > 0 && len(all) >= g.limit
+		if cursor == "" || limitReached {
+			return all, unknown, nil
+		}
+	}
+}
+
+// warnIfIncomplete prints a warning if there are periods for which the terms
+// are unknown.
+func (g *getCommand) warnIfIncomplete(h *api.History) {
+	if len(h.UnobservedPeriods) == 0 {
+		return
+	}
+	fmt.Fprintf(g.Err,
+		"%s: terms are unknown for %s, the last from %s; `journald replay --gaps` lists them.\n",
+		cli.Printable(h.Group+"/"+h.Component), cli.Plural(len(h.UnobservedPeriods), "period"),
+		h.UnobservedPeriods[len(h.UnobservedPeriods)-1].Since.Format(time.RFC3339))
+}
