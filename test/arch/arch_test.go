@@ -98,6 +98,10 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 		},
 		{"cmd", "server/x.go", `package server; import _ "example.org/j/cmd/d"`, unwired, "server imports cmd/d: nobody imports cmd"},
 		{
+			"command to command", "cmd/journald/internal/audit/x.go", `package audit; import _ "example.org/j/cmd/journald/internal/query"`, unwired,
+			"cmd/journald/internal/audit imports cmd/journald/internal/query: what commands share belongs in cli",
+		},
+		{
 			"testenv", "server/x.go", `package server; import _ "example.org/j/internal/testenv"`, unwired,
 			"server imports internal/testenv, which is for tests",
 		},

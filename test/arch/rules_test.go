@@ -86,12 +86,19 @@ func unwired(m *module) (faults []string) {
 				faults = append(faults, fmt.Sprintf("%s imports %s: only cmd, node and backends may import an adapter", dir, to))
 			case under(to, "cmd") && !under(dir, "cmd"):
 				faults = append(faults, fmt.Sprintf("%s imports %s: nobody imports cmd", dir, to))
+			case hasCommands(to) && dir != "cmd/journald":
+				faults = append(faults, fmt.Sprintf("%s imports %s: what commands share belongs in cli", dir, to))
 			case under(to, "internal/testenv") && !under(dir, "internal/testenv"):
 				faults = append(faults, fmt.Sprintf("%s imports %s, which is for tests", dir, to))
 			}
 		}
 	}
 	return faults
+}
+
+func hasCommands(dir string) bool {
+	name, ok := strings.CutPrefix(dir, "cmd/journald/internal/")
+	return ok && slices.Contains([]string{"start", "run", "query", "audit", "operate", "setup"}, name)
 }
 
 func wires(dir string) bool {
