@@ -261,3 +261,27 @@ func TestServeWithAlteredJournal(t *testing.T) {
 	require.Equal(t, cli.ExitUnreachable, r.code, r.err)
 	require.Contains(t, r.err, "record 3: this is not what was sealed")
 }
+
+func TestCheckpointAsPeopleSaveIt(t *testing.T) {
+	t.Parallel()
+	s := sealedJournal(t)
+	note, file := s.must("checkpoint"), filepath.Join(t.TempDir(), "kept.note")
+	windows := strings.ReplaceAll(note, "\n", "\r\n")
+	for text, want := range map[string]int{
+		strings.TrimSpace(note):                   cli.ExitOK,
+		windows:                                   cli.ExitOK,
+		strings.TrimSpace(windows):                cli.ExitOK,
+		"\n" + note + "\n":                        cli.ExitOK,
+		strings.ReplaceAll(note, "\n", " \n  "):   cli.ExitOK,
+		"\n" + s.must("checkpoint", "-o", "json"): cli.ExitOK,
+		strings.Replace(windows, "\n", "\n1", 1):  cli.ExitNegative,
+		"":                                        cli.ExitUsage,
+	} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		for _, command := range []string{"checkpoint --extends", "proof 2 --checkpoint", "verify --checkpoint"} {
+			r := s.run(append(strings.Fields(command), file)...)
+			require.Equal(t, want, r.code, "%s %q: %s", command, text, r.err)
+			require.Equal(t, text == "", strings.Contains(r.err, "it is empty"), r.err)
+		}
+	}
+}

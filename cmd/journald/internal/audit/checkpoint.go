@@ -232,6 +232,9 @@ func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*se
 		return nil, cli.UsageError(fmt.Errorf("read the checkpoint: %w", err))
 	}
 
+	if text = trimLines(text); len(text) == 0 {
+		return nil, cli.UsageError(fmt.Errorf("%s is not a checkpoint: it is empty", file))
+	}
 	var saved api.Checkpoint
 	if bytes.HasPrefix(text, []byte("{")) {
 		if err := json.Unmarshal(text, &saved); err != nil {
@@ -262,4 +265,13 @@ func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*se
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return &c, nil
+}
+
+// trimLines undoes what editors, mail and a shell's $(...) do to the white space
+// of a checkpoint. As signed, each line ends with a newline and has no space around it.
+func trimLines(text []byte) (trimmed []byte) {
+	for line := range bytes.Lines(bytes.TrimSpace(text)) {
+		trimmed = append(append(trimmed, bytes.TrimSpace(line)...), '\n')
+	}
+	return trimmed
 }
