@@ -46,6 +46,9 @@ func TestCheck(t *testing.T) {
 		var said query.CheckReport
 		require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
 		require.Equal(t, "critical", said.State)
+		require.Equal(t, s.run("check", "--format", "json"), s.run("check", "-o", "json"))
+		require.Equal(t, result{query.CheckCritical, "critical", ""}, s.run("check", "-o", "jsonpath={.state}"))
+		require.Contains(t, s.run("check", "-o", "yaml").out, "state: critical\n")
 		require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
 
 		// The status has the list from the server, as the page does.
@@ -85,7 +88,7 @@ func TestCheckUnknown(t *testing.T) {
 	s := serve(t)
 	for _, args := range [][]string{
 		{"check", "nobody's"}, {"check", "--server", "nonsense"},
-		{"check", "--format", "xml"}, {"check", "a", "b"}, {"check", "--nonsense"},
+		{"check", "--format", "xml"}, {"check", "-o", "xml"}, {"check", "a", "b"}, {"check", "--nonsense"},
 	} {
 		r := s.run(args...)
 		require.Equal(t, query.CheckUnknown, r.code, "%v: %s%s", args, r.out, r.err)

@@ -116,10 +116,10 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 			availability = number(*c.Availability)
 		}
 		lines = append(lines, []string{
-			textCell(c.Group), textCell(c.Component), availability, number(c.Led), number(c.Downtime), number(c.Unobserved),
-			strconv.Itoa(c.Outages), number(c.LongestOutage), timeCell(c.LongestOutageSince), strconv.Itoa(c.Unmeasured),
-			strconv.Itoa(c.Failovers), strconv.Itoa(c.Handovers), strconv.Itoa(c.Unclear), textCell(c.CausesText()),
-			timeCell(r.From), timeCell(r.To),
+			TextCell(c.Group), TextCell(c.Component), availability, number(c.Led), number(c.Downtime), number(c.Unobserved),
+			strconv.Itoa(c.Outages), number(c.LongestOutage), TimeCell(c.LongestOutageSince), strconv.Itoa(c.Unmeasured),
+			strconv.Itoa(c.Failovers), strconv.Itoa(c.Handovers), strconv.Itoa(c.Unclear), TextCell(c.CausesText()),
+			TimeCell(r.From), TimeCell(r.To),
 		})
 	}
 	if err := csv.NewWriter(out).WriteAll(lines); err != nil {
@@ -128,7 +128,8 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 	return nil
 }
 
-func timeCell(at time.Time) string {
+// TimeCell formats a time for CSV. The zero time is an empty cell.
+func TimeCell(at time.Time) string {
 	if at.IsZero() {
 		return ""
 	}
@@ -139,9 +140,9 @@ func timeCell(at time.Time) string {
 // splits lines at semicolons, as in many European locales.
 var formulaAfterSemicolon = regexp.MustCompile(`;([ "]*[-=+@])`)
 
-// textCell returns a user's text in a form that a spreadsheet takes neither for a
+// TextCell returns a user's text in a form that a spreadsheet takes neither for a
 // formula nor for a number: https://owasp.org/www-community/attacks/CSV_Injection
-func textCell(text string) string {
+func TextCell(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if strconv.IsPrint(r) {
 			return r

@@ -13,7 +13,7 @@ func TestTextStaysTextInASpreadsheet(t *testing.T) {
 		"=1+1": "'=1+1", "+1": "'+1", "-1": "'-1", "@SUM(A1)": "'@SUM(A1)", " =1": "' =1", "＝1": "'＝1", "007": "'007",
 		"\t=1": "'?=1", "a\r\n=1": "a??=1", "a;=1": "a;'=1", `a; "@x`: `a;' "@x`,
 	} {
-		require.Equal(t, want, textCell(text))
+		require.Equal(t, want, TextCell(text))
 	}
 }
 

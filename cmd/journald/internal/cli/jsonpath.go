@@ -9,9 +9,9 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 )
 
-// JsonPathFormat is the form of -o that prints parts of the JSON output, with a
+// JSONPathFormat is the form of -o that prints parts of the JSON output, with a
 // template as in https://kubernetes.io/docs/reference/kubectl/jsonpath/.
-const JsonPathFormat = "jsonpath=TEMPLATE"
+const JSONPathFormat = "jsonpath=TEMPLATE"
 
 // parseJSONPath returns a template for one use, since a range changes it. As in
 // kubectl a missing field prints nothing, because empty fields are left out.

@@ -20,7 +20,7 @@ func (s *Source) Answer(ctx context.Context, at *AsOfFlag, ask func() error) err
 	if s.File == "" {
 		return ask()
 	}
-	position, err := ParsePosition("at", &at.WhenFlag, time.Now())
+	position, err := parsePosition("at", &at.WhenFlag, time.Now())
 	if err != nil {
 		return err
 	}

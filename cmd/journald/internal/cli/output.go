@@ -106,7 +106,7 @@ func StreamFormats() []string { return []string{"table", "json", "jsonl"} }
 // AddOutputFlag adds the flag -o. own has formats that the command prints itself.
 func AddOutputFlag(c *cobra.Command, format *string, own ...string) {
 	known := append(formats(), own...)
-	c.Flags().StringVarP(format, "output", "o", "table", strings.Join(known, ", ")+", "+JsonPathFormat)
+	c.Flags().StringVarP(format, "output", "o", "table", strings.Join(known, ", ")+", "+JSONPathFormat)
 	CompleteFlag(c, "output", cobra.FixedCompletions(known, NoFileCompletion))
 }
 
@@ -134,7 +134,7 @@ func NewPrinterOf(out io.Writer, format string, known []string) (*Printer, error
 		_, err := parseJSONPath(template)
 		return &Printer{Out: out, Format: "json", template: template}, err
 	}
-	if err := CheckFormat(format, append(known, JsonPathFormat)...); err != nil {
+	if err := CheckFormat(format, append(known, JSONPathFormat)...); err != nil {
 		return nil, err
 	}
 	return &Printer{Out: out, Format: format}, nil

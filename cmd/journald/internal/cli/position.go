@@ -9,10 +9,10 @@ import (
 	"github.com/leadership-journal/journald/replay"
 )
 
-// ParsePosition converts the flag called name into a position in the journal,
+// parsePosition converts the flag called name into a position in the journal,
 // which is either a sequence ("seq:1204") or a time. A relative time such as
 // "-15m" is resolved against now. An unset flag yields the zero position.
-func ParsePosition(name string, value *WhenFlag, now time.Time) (replay.Position, error) {
+func parsePosition(name string, value *WhenFlag, now time.Time) (replay.Position, error) {
 	position, err := replay.ParsePosition(value.Position, now)
 	if err != nil {
 		return position, UsageError(fmt.Errorf("--%s %w", name, err))
@@ -20,7 +20,7 @@ func ParsePosition(name string, value *WhenFlag, now time.Time) (replay.Position
 	return position, nil
 }
 
-// FormatPosition is the inverse of [ParsePosition]. It never returns a relative time,
+// FormatPosition is the inverse of [parsePosition]. It never returns a relative time,
 // so a command that is resumed later covers the same range.
 func FormatPosition(p replay.Position) string {
 	switch {
@@ -35,10 +35,10 @@ func FormatPosition(p replay.Position) string {
 // ParseRange converts --from and --to into an inclusive range of the journal. A
 // zero position leaves that end open.
 func ParseRange(from, to *WhenFlag, now time.Time) (first, last replay.Position, err error) {
-	if first, err = ParsePosition("from", from, now); err != nil {
+	if first, err = parsePosition("from", from, now); err != nil {
 		return first, last, err
 	}
-	if last, err = ParsePosition("to", to, now); err != nil {
+	if last, err = parsePosition("to", to, now); err != nil {
 		return first, last, err
 	}
 

@@ -31,7 +31,7 @@ type WhenFlag struct {
 	Direction when.Direction // whether "02:00" means the last or the next one
 
 	Text     string // as typed by the user
-	Position string // normalized, for the server and for [ParsePosition]
+	Position string // normalized, for the server and for [parsePosition]
 	Relative bool   // position depends on the time of the call
 	local    bool   // position depends on the local time zone
 }

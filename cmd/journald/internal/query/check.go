@@ -72,7 +72,7 @@ func newCheck(r *cli.Remote) *cobra.Command {
 			"  1  warning\n" +
 			"  2  critical, or journald does not answer\n" +
 			"  3  unknown: the call was wrong",
-		Example:           "  journald check\n  journald check flink-prod --format nagios",
+		Example:           "  journald check\n  journald check flink-prod -o nagios",
 		ValidArgsFunction: cli.CompleteGroupOrComponent(r),
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
@@ -83,12 +83,14 @@ func newCheck(r *cli.Remote) *cobra.Command {
 	}
 
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return unknownResult(err) })
-	c.Flags().StringVar(&k.format, "format", "text", strings.Join(checkFormats(), ", "))
+	c.Flags().StringVarP(&k.format, "output", "o", "text", strings.Join(checkFormats(), ", ")+", "+cli.JSONPathFormat)
+	c.Flags().StringVar(&k.format, "format", "text", "the same as --output")
+	cli.CompleteFlag(c, "output", cobra.FixedCompletions(checkFormats(), cli.NoFileCompletion))
 	cli.CompleteFlag(c, "format", cobra.FixedCompletions(checkFormats(), cli.NoFileCompletion))
 	return c
 }
 
-func checkFormats() []string { return []string{"text", "nagios", "json"} }
+func checkFormats() []string { return []string{"text", "nagios", "json", "yaml"} }
 
 // unknownResult gives an error the exit code for an unknown state.
 func unknownResult(err error) error {
@@ -99,9 +101,9 @@ func unknownResult(err error) error {
 }
 
 func (k *checkCommand) run(ctx context.Context, group string) error {
-	if !slices.Contains(checkFormats(), k.format) {
-		return unknownResult(fmt.Errorf("--format %s is not one of %s",
-			k.format, strings.Join(checkFormats(), ", ")))
+	out, err := cli.NewPrinterOf(k.Out, k.format, checkFormats())
+	if err != nil {
+		return unknownResult(err)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, k.Timeout)
@@ -123,7 +125,7 @@ func (k *checkCommand) run(ctx context.Context, group string) error {
 	}
 
 	report.summarize()
-	if err := report.print(k.Out, k.format); err != nil {
+	if err := report.print(out); err != nil {
 		return unknownResult(err)
 	}
 	if report.code == CheckOK {
@@ -248,18 +250,21 @@ func (r *CheckReport) summarize() {
 
 func stateName(code int) string { return []string{"ok", "warning", "critical", "unknown"}[code] }
 
-func (r *CheckReport) print(out io.Writer, format string) error {
-	if format == "json" {
-		return (&cli.Printer{Out: out}).JSON(r)
+func (r *CheckReport) print(out *cli.Printer) error {
+	switch out.Format {
+	case "json":
+		return out.JSON(r)
+	case "yaml":
+		return out.YAML(r)
 	}
 
 	var text strings.Builder
-	if format == "nagios" {
+	if out.Format == "nagios" {
 		text.WriteString("JOURNALD ")
 	}
 
 	text.WriteString(strings.ToUpper(r.State) + " - " + r.summary())
-	if format == "nagios" && r.code != CheckUnknown {
+	if out.Format == "nagios" && r.code != CheckUnknown {
 		fmt.Fprintf(&text, " | components=%d led=%d alerts=%d", r.Components, r.Led, len(r.Concerns))
 	}
 
@@ -269,7 +274,7 @@ func (r *CheckReport) print(out io.Writer, format string) error {
 			text.WriteString(c.State + ": " + c.text() + "\n")
 		}
 	}
-	if _, err := io.WriteString(out, text.String()); err != nil {
+	if _, err := io.WriteString(out.Out, text.String()); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return nil

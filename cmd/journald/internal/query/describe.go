@@ -47,6 +47,7 @@ func newDescribe(r *cli.Remote) *cobra.Command {
 			}
 
 			at.PinTime(state.AsOf)
+			noteChangeInSecond(c.Context(), r, &at.WhenFlag, state.Group, state.Name)
 			switch out.Format {
 			case "jsonl":
 				return cli.WriteJSON(r.Out, newComponentDetails(&state), "\n")

@@ -29,7 +29,7 @@ type getCommand struct {
 	noHeaders bool
 	follow    bool         // --watch
 	from      cli.WhenFlag // events and terms only
-	to        cli.WhenFlag // events only
+	to        cli.WhenFlag // events and terms only
 	kind      string       // events only
 	limit     int          // maximum number of events or terms; 0 means no limit
 }
@@ -58,13 +58,14 @@ func newGet(r *cli.Remote) *cobra.Command {
 
 	c.Flags().SetNormalizeFunc(cli.SinceAndUntil)
 	cli.AddOutputFlag(c, &g.format)
+	c.Flags().Lookup("output").Usage += "; terms: also csv"
 	cli.AddNoHeadersFlag(c, &g.noHeaders)
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
 		"continue with changes until interrupted; events end at --to or --limit")
 	cli.AddAtFlag(c, &g.At)
 	c.Flags().BoolVar(&g.Ended, "ended", false, "leaders: also the elections that have ended")
 	c.Flags().Var(&g.from, "from", "events, terms: since `WHEN`: "+cli.WhenForms)
-	c.Flags().Var(&g.to, "to", "events: until `WHEN`, inclusive")
+	c.Flags().Var(&g.to, "to", "events, terms: until `WHEN`, inclusive")
 	c.Flags().StringVar(&g.kind, "kind", "", "events: only this `KIND`")
 	c.Flags().IntVar(&g.limit, "limit", 0,
 		"maximum number of events, or of terms for each component (default all)")
@@ -84,7 +85,11 @@ func (g *getCommand) runNamed(ctx context.Context, resource, name string) error 
 }
 
 func (g *getCommand) run(ctx context.Context, resource, name string) error {
-	out, err := cli.NewPrinter(g.Out, g.format)
+	var own []string
+	if resource == "terms" && !g.follow {
+		own = []string{"csv"}
+	}
+	out, err := cli.NewPrinter(g.Out, g.format, own...)
 	if err != nil {
 		return err
 	}
@@ -136,7 +141,12 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 		l.AddTime(time.Now())
 	}
 
-	if err := out.Print(l); err != nil {
+	if out.Format == "csv" {
+		err = writeTermsCSV(out, l)
+	} else {
+		err = out.Print(l)
+	}
+	if err != nil {
 		return err
 	}
 	if g.follow {
@@ -150,6 +160,7 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	if len(l.Rows) == 0 {
 		fmt.Fprintln(g.Err, l.EmptyText)
 	}
+	noteChangeInSecond(ctx, g.Remote, &g.At.WhenFlag, group, component)
 	return nil
 }
 
@@ -161,10 +172,12 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 		return fmt.Errorf("--limit %d is negative; leave it out to list all", g.limit)
 	case g.At.IsSet() && g.follow:
 		return errors.New("--at and --watch exclude each other: the past does not change")
-	case g.At.IsSet() && g.to.Text != "":
+	case resource == "events" && g.At.IsSet() && g.to.Text != "":
 		return errors.New("--at and --to both set the last event; use one of them")
-	case resource != "events" && (g.to.Text+g.kind != "" || (g.from.Text != "" && resource != "terms")):
-		return fmt.Errorf("--from, --to and --kind are for events; use --at for %s", resource)
+	case resource != "events" && g.kind != "":
+		return errors.New("--kind is for events")
+	case resource != "events" && resource != "terms" && g.from.Text+g.to.Text != "":
+		return fmt.Errorf("--from and --to are for events and terms; use --at for %s", resource)
 	case resource == "groups" && component != "":
 		return fmt.Errorf(
 			"groups have no component in their name; `journald get leaders %s/%s` shows the component",

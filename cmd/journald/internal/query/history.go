@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"net/url"
 	"slices"
@@ -27,7 +28,8 @@ func newHistory(r *cli.Remote) *cobra.Command {
 		Use:   "history GROUP/COMPONENT",
 		Short: "List the terms of a component, newest first",
 		Example: "  journald history flink-prod/restserver\n" +
-			"  journald history flink-prod/restserver --at -24h",
+			"  journald history flink-prod/restserver --at -24h\n" +
+			"  journald history flink-prod/restserver --from 30d --to yesterday -o csv",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cli.CompleteComponent(r),
 	}
@@ -44,7 +46,8 @@ func newHistory(r *cli.Remote) *cobra.Command {
 
 	c.Flags().SetNormalizeFunc(cli.SinceAndUntil)
 	c.Flags().Var(&g.from, "from", "only the terms that lasted until `WHEN` or longer: 30d, "+cli.WhenForms)
-	cli.AddOutputFlag(c, &g.format)
+	c.Flags().Var(&g.to, "to", "only the terms that began at `WHEN` or earlier")
+	cli.AddOutputFlag(c, &g.format, "csv")
 	cli.AddNoHeadersFlag(c, &g.noHeaders)
 	cli.AddAtFlag(c, &g.At)
 	c.Flags().IntVar(&g.limit, "limit", 0, "maximum number of terms (default all)")
@@ -101,6 +104,9 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*c
 	}
 	l.EmptyText = "The journal has no terms. " +
 		"`journald get events --kind watch` lists the leaders that targets showed."
+	if g.from.Text+g.to.Text != "" {
+		l.EmptyText = "The journal has no terms in that range."
+	}
 	return l, nil
 }
 
@@ -134,6 +140,33 @@ func termColumns(now time.Time) []cli.Column[componentTerm] {
 		}},
 		{Header: "SESSION", Wide: true, Cell: func(t *componentTerm) string { return t.Session }},
 	}
+}
+
+// writeTermsCSV writes a listing of terms for a spreadsheet. What is not known is left empty.
+func writeTermsCSV(out *cli.Printer, l *cli.Listing) error {
+	var lines [][]string
+	if !out.NoHeaders {
+		lines = append(lines, strings.Fields("group component epoch candidate session address since confirmedAt ended lastedSeconds end sender"))
+	}
+	for _, row := range l.Rows {
+		t := row.Value.(componentTerm)
+		var epoch, ended, lasted string
+		if t.Epoch != 0 {
+			epoch = cli.EpochText(t.Epoch)
+		}
+		if end := cmp.Or(t.Ended, t.Stopped); !end.IsZero() && !t.endedUnseen {
+			ended, lasted = api.TimeCell(end), fmt.Sprintf("%.3f", max(end.Sub(t.Since), 0).Seconds())
+		}
+		lines = append(lines, []string{
+			api.TextCell(t.Group), api.TextCell(strings.TrimPrefix(t.About, t.Group+"/")), epoch,
+			api.TextCell(t.Candidate), api.TextCell(t.Session), api.TextCell(t.Address),
+			api.TimeCell(t.Since), api.TimeCell(t.ConfirmedAt), ended, lasted, api.TextCell(t.endReason()), api.TextCell(t.Sender),
+		})
+	}
+	if err := csv.NewWriter(out.Out).WriteAll(lines); err != nil {
+		return fmt.Errorf("write CSV: %w", err)
+	}
+	return nil
 }
 
 // length returns the duration of the term. An open term is measured up to now.
@@ -182,15 +215,16 @@ func (t *componentTerm) endReason() string {
 // readTerms returns the terms of a component, up to the limit, and the periods for which they are unknown.
 func (g *getCommand) readTerms(ctx context.Context, group, component string) (all []api.Term, unknown []view.Interruption, _ error) {
 	const pageSize = 1000
-	from, err := cli.ParsePosition("from", &g.from, time.Now())
+	from, to, err := cli.ParseRange(&g.from, &g.to, time.Now())
 	if err != nil {
 		return nil, nil, err
 	}
 	isOlder := func(t api.Term) bool { return t.EndSequence != 0 && from.Before(t.EndSequence, t.Ended) }
+	isNewer := func(t api.Term) bool { return to.After(cmp.Or(t.Epoch, t.EndSequence), t.Since) } // a late term has no epoch
 	cursor := ""
 	for {
 		size := pageSize
-		if g.limit > 0 {
+		if g.limit > 0 && g.to.Text == "" {
 			size = min(size, g.limit-len(all))
 		}
 
@@ -205,6 +239,10 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) (al
 			unknown = page.UnobservedPeriods
 		}
 
+		page.Terms = slices.DeleteFunc(page.Terms, isNewer)
+		if g.limit > 0 {
+			page.Terms = page.Terms[:min(len(page.Terms), g.limit-len(all))]
+		}
 		if i := slices.IndexFunc(page.Terms, isOlder); i >= 0 {
 			return append(all, page.Terms[:i]...), unknown, nil
 		}

@@ -51,7 +51,7 @@ func newWhy(r *cli.Remote) *cobra.Command {
 	w.Source = cli.AddSource(c, r)
 	c.Flags().StringVar(&w.candidate, "candidate", "", "explain why this candidate does not lead")
 	c.Flags().Var(&w.at, "at", "state at `WHEN`: "+cli.WhenForms+" (default now)")
-	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, wide, json, yaml, "+cli.JsonPathFormat)
+	c.Flags().StringVarP(&w.format, "output", "o", "table", "table, wide, json, yaml, "+cli.JSONPathFormat)
 	return c
 }
 
@@ -63,7 +63,9 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 
 	answer, err := w.fromOnePass(ctx, name)
 	explain := func(name string) (err error) {
-		answer, err = w.explain(ctx, name)
+		if answer, err = w.explain(ctx, name); err == nil {
+			noteChangeInSecond(ctx, w.Remote, &w.at, answer.Group, answer.Component)
+		}
 		return err
 	}
 	if errors.Is(err, why.ErrUnknown) {
