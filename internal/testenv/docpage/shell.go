@@ -25,14 +25,15 @@ const (
 
 var (
 	loopbackAddress = regexp.MustCompile(`127\.0\.0\.1:\d{4}\b`)
-	killCommand     = regexp.MustCompile(`^(kill.* )%(\d)$`)
+	exitComment     = regexp.MustCompile(`exits with (\d)`)
+	killCommand     = regexp.MustCompile(`^(kill.* )%(\d|\?\S+)$`)
 )
 
 // Shell simulates the terminal in which a reader follows a page of the
 // documentation. It starts in an empty directory.
 //
 // Each command runs in a new bash process, so variables and cd do not carry
-// over, and Shell itself emulates job control (a trailing & and kill %1). Pages
+// over, and Shell itself emulates job control (&, kill %1 and kill %?text). Pages
 // use fixed ports, which would collide between tests, so each address such as
 // 127.0.0.1:8086 is consistently replaced with a free one.
 type Shell struct {
@@ -123,8 +124,8 @@ func (s *Shell) runStep(step Step) {
 	}
 
 	// A page announces an expected failure in a comment after the command.
-	if strings.Contains(comment, "exits with 1") {
-		command += " || test $? = 1"
+	if code := exitComment.FindStringSubmatch(comment); code != nil {
+		command += " || test $? = " + code[1]
 	}
 
 	switch kill := killCommand.FindStringSubmatch(command); {
@@ -134,8 +135,7 @@ func (s *Shell) runStep(step Step) {
 		s.Start(strings.TrimSuffix(command, "&"))
 	case kill != nil:
 		// This bash has not started the job, so replace %N with its process ID.
-		killPrefix, jobDigit := kill[1], kill[2][0]
-		job := s.jobs[jobDigit-'1']
+		killPrefix, job := kill[1], s.job(kill[2])
 		s.Run(killPrefix + strconv.Itoa(job.Process.Pid))
 		_ = job.Wait() // an error is expected from a killed process
 	case len(s.jobs) == 0 && step.Text == "":
@@ -145,6 +145,23 @@ func (s *Shell) runStep(step Step) {
 		// not to notice, but the test has to retry.
 		s.Await(command, step.Text)
 	}
+}
+
+// job returns the job that bash calls %N, or %?TEXT for a part of its command.
+func (s *Shell) job(name string) *exec.Cmd {
+	s.tb.Helper()
+	text, isSearch := strings.CutPrefix(name, "?")
+	if !isSearch {
+		return s.jobs[name[0]-'1']
+	}
+	var found []*exec.Cmd
+	for _, job := range s.jobs {
+		if job.ProcessState == nil && strings.Contains(job.String(), text) {
+			found = append(found, job)
+		}
+	}
+	require.Len(s.tb, found, 1, "jobs that match %s", name)
+	return found[0]
 }
 
 func (s *Shell) command(ctx context.Context, line string) *exec.Cmd {
