@@ -65,6 +65,8 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 	switch {
 	case key == "groups[].policy":
 		return "| `groups[].policy` | map | | The keys of `defaults.policy`, for this group. |\n"
+	case field.Type.Name() == "TLS" && key != "nats.tls":
+		return fmt.Sprintf("| %#q | map | | The keys of `nats.tls`. |\n", key)
 	case value.Kind() == reflect.Pointer:
 		value = reflect.Zero(value.Type().Elem())
 	case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct:

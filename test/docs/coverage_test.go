@@ -40,6 +40,24 @@ func TestEachSectionHasATest(t *testing.T) {
 	require.Empty(t, testsOf, "these pages don't exist")
 }
 
+var testLink = regexp.MustCompile(`\[(Test\w+)\]\(\.\./\.\./(\S+_test\.go)\)`)
+
+func TestNamedTestsExist(t *testing.T) {
+	for _, link := range testLink.FindAllStringSubmatch(readFiles(t, root+"docs/*/*.md"), -1) {
+		exists := strings.Contains(readFiles(t, root+link[2]), "\nfunc "+link[1]+"(")
+		require.True(t, exists, "%s has no %s", link[2], link[1])
+	}
+}
+
+func TestEachGuaranteeNamesATest(t *testing.T) {
+	opening, _, _ := strings.Cut(readFiles(t, root+"docs/reference/guarantees.md"), "\n## ")
+	rows := regexp.MustCompile(`(?m)^\| .*`).FindAllString(opening, -1)
+	require.Greater(t, len(rows), 1)
+	for _, row := range rows[1:] {
+		require.Regexp(t, testLink, row)
+	}
+}
+
 var commandBlock = regexp.MustCompile("(?m)^ *```(console|sh|bash|shell)$")
 
 func sectionsWithCommands(page string) (headings []string) {

@@ -129,3 +129,26 @@ func TestAnyLanguage(t *testing.T) {
 }
 
 func TestCluster(t *testing.T) { newShell(t).Follow(page(t, "operations/cluster")) }
+
+// A reader follows the banner of serve, the README and the guides without a configuration file in turn.
+func TestGuidesShareOneServer(t *testing.T) {
+	s := newShell(t)
+	// A component that a guide leaves without a leader is then reported at once.
+	s.Start("JOURNALD_DEFAULTS_POLICY_LEADERLESS_AFTER=1ms journald serve 2>banner")
+	s.StandIns["journald serve"] = func(string) {}
+	s.Await("cat banner", "… get leaders")
+	follow(s, "journald check")
+	s.Run(`grep '^  .*journald ' banner | sh -e`)
+
+	for _, steps := range [][]docpage.Step{
+		docpage.Read(t, root+"README.md", "Try it"),
+		page(t, "guides/getting-started"),
+		page(t, "guides/report-a-lock"),
+		page(t, "guides/any-language"),
+		page(t, "guides/run-a-program", "Start", "Health checks", "Clean up"),
+		page(t, "guides/run-a-cron-job"),
+	} {
+		s.Follow(steps)
+		s.Await("journald check", "OK …")
+	}
+}

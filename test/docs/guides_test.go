@@ -77,13 +77,13 @@ func TestSecondServer(t *testing.T) {
 func TestOperations(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, longLease)
-	s.Follow(page(t, "guides/getting-started", "Start the server", "Start two candidates"))
+	s.Follow(page(t, "guides/getting-started", "Start the server", "Publish a leader", "Fail over", "If you have no election yet"))
 	s.Follow(page(t, "operations/monitoring"))
 	s.Follow(page(t, "operations/maintenance", "Move leadership"))
 	s.Follow(page(t, "reference/command-line", "Scripts"))
 	s.Follow(page(t, "operations/maintenance",
 		"Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a candidate or a component"))
-	s.Await("cat work.log", "web-1 …\nweb-2 …\nweb-3 …")
+	s.Await("journald history jobs/worker", "… worker-3 …\n… worker-2 …\n… worker-1 …")
 }
 
 func TestCronJob(t *testing.T) {
@@ -127,9 +127,9 @@ func TestHistory(t *testing.T) {
 // same commands beside Flink itself.
 func TestFlink(t *testing.T) {
 	s := newShell(t)
-	s.Replace = []string{"demo/web", "my-flink/restserver", "demo", "my-flink", "web-", "jobmanager-"}
+	s.Replace = []string{"jobs/worker", "my-flink/restserver", "jobs", "my-flink", "worker-", "jobmanager-"}
 	s.Env = append(s.Env, longLease)
-	s.Follow(page(t, "guides/getting-started", "Start the server", "Start two candidates"))
+	s.Follow(page(t, "guides/getting-started", "Start the server", "If you have no election yet"))
 	s.Follow(page(t, "guides/flink", "Reports to journald"))
 }
 

@@ -25,14 +25,16 @@ const httpIntroduction = `# HTTP routes
 Each operation, with a request and the answer of a real server. Long answers are
 cut. JOURNALD_SERVER is the server's URL. [HTTP conventions](http-conventions.md) has the common
 rules and the errors, and [openapi.json](../../server/assets/openapi.json) the
-schemas.
+schemas. Names in paths are percent-encoded.
 `
 
 type operation struct {
 	Summary, Description string
-	Parameters           []struct{ Name, In, Description string }
+	Parameters           []parameter
 	Responses            map[string]struct{ Description string }
 }
+
+type parameter struct{ Name, In, Description string }
 
 // example is an entry of testdata/requests.yaml.
 type example struct {
@@ -61,10 +63,12 @@ func TestGeneratedHTTP(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(s.Run("curl -fsS $JOURNALD_SERVER/openapi.json")), &api))
 
 	b := newReference("openapi.json and test/docs/testdata/requests.yaml", httpIntroduction)
+	p := routePage{uses: map[parameter]int{}, firstRoute: map[string]string{}}
+	b.WriteString(p.commonParameters(api.Paths))
 	for _, path := range slices.Sorted(maps.Keys(api.Paths)) {
 		for _, method := range slices.Sorted(maps.Keys(api.Paths[path])) {
 			route := strings.ToUpper(method) + " " + path
-			fmt.Fprintf(b, "\n## %s\n\n%s\n%s", route, api.Paths[path][method], examples[route].run(t, s, route))
+			fmt.Fprintf(b, "\n## %s\n\n%s\n%s", route, p.describe(route, api.Paths[path][method]), examples[route].run(t, s, route))
 			delete(examples, route)
 		}
 	}
@@ -73,22 +77,78 @@ func TestGeneratedHTTP(t *testing.T) {
 	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String(), bodies)
 }
 
-func (o operation) String() string {
-	var b strings.Builder
-	fmt.Fprintln(&b, strings.TrimSpace(o.Summary+" "+o.Description))
-	if len(o.Parameters) > 0 {
-		b.WriteString("\n| parameter | in | meaning |\n|---|---|---|\n")
+
+// routePage explains only once what several routes share.
+type routePage struct {
+	uses       map[parameter]int
+	firstRoute map[string]string // by its table of statuses
+}
+
+const parameterHead = "\n| parameter | in | meaning |\n|---|---|---|\n"
+
+func (p parameter) row() string {
+	if p.In == "path" && (p.Description == "" || p.Description == "Percent-encoded name.") {
+		return ""
 	}
-	for _, p := range o.Parameters {
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", p.Name, p.In, p.Description)
-	}
-	delete(o.Responses, "default")
-	if _, ok := o.Responses["200"]; !ok || len(o.Responses) > 1 {
-		b.WriteString("\n| status | meaning |\n|---|---|\n")
-		for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
-			fmt.Fprintf(&b, "| %s | %s |\n", status, o.Responses[status].Description)
+	return fmt.Sprintf("| `%s` | %s | %s |\n", p.Name, p.In, p.Description)
+}
+
+func (p routePage) isCommon(param parameter) bool { return param.In == "query" && p.uses[param] > 3 }
+
+// commonParameters counts the uses of each parameter, and returns the section with the common ones.
+func (p routePage) commonParameters(paths map[string]map[string]operation) string {
+	rows := map[string]bool{}
+	for _, methods := range paths {
+		for _, o := range methods {
+			for _, param := range o.Parameters {
+				p.uses[param]++
+				if p.isCommon(param) {
+					rows[param.row()] = true
+				}
+			}
 		}
 	}
+	return "\n## Common parameters\n" + parameterHead + strings.Join(slices.Sorted(maps.Keys(rows)), "")
+}
+
+func (p routePage) describe(route string, o operation) string {
+	text := strings.TrimSpace(o.Summary+" "+o.Description) + "\n"
+	if strings.HasPrefix(route, "OPTIONS ") { // its summary refers to GET
+		return text
+	}
+	var common []string
+	var rows strings.Builder
+	for _, param := range o.Parameters {
+		if p.isCommon(param) {
+			common = append(common, "`"+param.Name+"`")
+		} else {
+			rows.WriteString(param.row())
+		}
+	}
+	if rows.Len() > 0 {
+		text += parameterHead + rows.String()
+	}
+	if len(common) > 0 {
+		text += "\n[Common parameters](#common-parameters): " + strings.Join(common, ", ") + ".\n"
+	}
+	return text + p.statuses(route, o)
+}
+
+func (p routePage) statuses(route string, o operation) string {
+	delete(o.Responses, "default")
+	if _, ok := o.Responses["200"]; ok && len(o.Responses) == 1 {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("\n| status | meaning |\n|---|---|\n")
+	for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
+		fmt.Fprintf(&b, "| %s | %s |\n", status, o.Responses[status].Description)
+	}
+	if first, ok := p.firstRoute[b.String()]; ok {
+		anchor := strings.NewReplacer(" ", "-", "/", "", "{", "", "}", "").Replace(strings.ToLower(first))
+		return fmt.Sprintf("\nThe statuses are those of [%s](#%s).\n", first, anchor)
+	}
+	p.firstRoute[b.String()] = route
 	return b.String()
 }
 

@@ -7,6 +7,12 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
+func TestReadme(t *testing.T) {
+	s := newShell(t)
+	follow(s, "journald serve &", "journald check")
+	s.Follow(docpage.Read(t, root+"README.md", "Try it"))
+}
+
 // The incident in the README gives the same words, apart from its
 // times and the line breaks that depend on them.
 func TestReadmeIncident(t *testing.T) {
@@ -29,3 +35,4 @@ func TestReadmeIncident(t *testing.T) {
 	varying := regexp.MustCompile(`\d\d:\d\d:\d\d UTC(, .* ago)?|\d+ ms|\n`)
 	s.Await(why.Command+` | tr '\n' ' '`, varying.ReplaceAllString(why.Text, "…"))
 }
+

@@ -1,4 +1,5 @@
 # Descriptions of the keys without a comment that can be read apart from the code.
+Config.Hosts: Additional `Host` headers to accept on loopback, such as a reverse proxy's name.
 ServerTLS.Cert: PEM file with the certificate. It is read again when it changes.
 ServerTLS.Key: PEM file with its key.
 TLS.CA: PEM file with the authorities for the servers' certificates.

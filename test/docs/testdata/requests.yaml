@@ -1,7 +1,9 @@
 # Examples of the operations that need more than their path. They run in the order
 # of their paths. `before` is a command that prepares one, and is not shown.
-GET /assets/{name}: {path: /assets/icon.svg}
+GET /assets/{name}: {path: /assets/icon.svg, options: -o icon.svg}
 GET /: {options: -o page.html}
+GET /metrics: {options: -o metrics.txt}
+GET /openapi.json: {options: -o openapi.json}
 GET /auth/callback: {query: "?code=CODE&state=STATE", status: "404", note: This server has no `auth.oidc`.}
 GET /auth/login: {query: "?next=/", status: "404", note: This server has no `auth.oidc`.}
 POST /auth/logout: {status: "404", note: This server has no `auth.oidc`.}

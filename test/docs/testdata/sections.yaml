@@ -1,6 +1,7 @@
 # The tests that run the commands of each section.
 README.md:
   Install: [test/release.testReadme]
+  Try it: [test/docs.TestReadme, test/docs.TestGuidesShareOneServer]
   What it prevents: [test/docs.TestReadmeIncident]
 guides/agent.md:
   Start the server: [test/docs.TestAgent]
@@ -27,7 +28,9 @@ guides/flink.md:
   Reports to journald: [test/docs.TestFlink, test/integrations/flinkha.TestTable]
 guides/getting-started.md:
   Start the server: [test/docs.TestGettingStarted]
-  Start two candidates: [test/docs.TestGettingStarted]
+  Publish a leader: [test/docs.TestGettingStarted]
+  Fail over: [test/docs.TestGettingStarted]
+  If you have no election yet: [test/docs.TestGettingStarted]
   Kill the leader: [test/docs.TestGettingStarted]
   Clean up: [test/docs.TestGettingStarted]
 guides/go-service.md:
@@ -55,6 +58,7 @@ guides/run-a-cron-job.md:
 guides/run-a-program.md:
   Start: [test/faults/run.TestGuide]
   Health checks: [test/faults/run.TestGuide]
+  Clean up: [test/docs.TestGuidesShareOneServer]
   In a pod: [test/faults/run.TestGuide]
 guides/walkthrough.md:
   Start journald: [test/docs.TestWalkthrough]
