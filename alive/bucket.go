@@ -54,6 +54,7 @@ type Bucket struct {
 	js       jetstream.JetStream
 	opts     Options
 	requests *requestBatcher
+	attempts *natsconn.Attempts
 
 	// request sends a request, with requests.request. Tests replace it.
 	request func(context.Context, *nats.Msg) (*nats.Msg, error)
@@ -79,6 +80,7 @@ func Open(ctx context.Context, js jetstream.JetStream, opts Options) (*Bucket, e
 		js:         js,
 		opts:       opts,
 		requests:   requests,
+		attempts:   natsconn.NewAttempts(js.Conn(), streamName),
 		request:    requests.request,
 		ensureLock: make(chan struct{}, 1),
 		restart:    make(chan struct{}, 1),

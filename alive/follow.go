@@ -33,7 +33,11 @@ const (
 	// minRestartWait and maxRestartWait bound the backoff between attempts to
 	// start a watch, before jitter is applied.
 	minRestartWait = 50 * time.Millisecond
-	maxRestartWait = 2 * time.Second
+	maxRestartWait = 500 * time.Millisecond
+
+	// deleteTimeout is short, since the server of a broken watch is probably down,
+	// and nobody is elected until the next watch has begun.
+	deleteTimeout = 250 * time.Millisecond
 )
 
 // Change is a heartbeat that was read from the bucket, with the time of its
@@ -82,7 +86,7 @@ func (b *Bucket) Follow(ctx context.Context, listener Listener) error {
 			return context.Cause(ctx)
 		}
 
-		if time.Since(start) > maxRestartWait {
+		if time.Since(start) > requestTimeout {
 			attempt = 0 // the watch has lasted for a while, so reset the backoff
 		}
 		b.opts.Logger.WarnContext(ctx, "heartbeat watch restarts", "error", err)
@@ -147,7 +151,7 @@ func (b *Bucket) ensureStreamWithin(
 // createConsumer creates a NATS consumer. The server then sends the current
 // value of each key, and after that every change, to the subject inbox.
 func (b *Bucket) createConsumer(ctx context.Context, inbox string) (name string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := b.attempts.Begin(ctx, requestTimeout)
 	defer cancel()
 
 	c, err := b.js.CreatePushConsumer(ctx, streamName, jetstream.ConsumerConfig{
@@ -173,7 +177,7 @@ func (b *Bucket) deleteConsumer(ctx context.Context, name string) {
 	if !b.js.Conn().IsConnected() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer cancel()
 	if err := b.js.DeleteConsumer(ctx, streamName, name); err != nil {
 		b.opts.Logger.DebugContext(ctx, "consumer left to expire", "error", err)

@@ -71,7 +71,7 @@ func (b *Bucket) Expire(
 // Get returns the newest entry of a key, or nil if the key does not exist. It
 // asks the bucket's leader.
 func (b *Bucket) Get(ctx context.Context, key Key) (*Entry, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := b.attempts.Begin(ctx, requestTimeout)
 	defer cancel()
 
 	var entry *Entry
@@ -157,7 +157,7 @@ func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision ui
 		return 0, fmt.Errorf("encode the heartbeat: %w", err)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := b.attempts.Begin(ctx, requestTimeout)
 	defer cancel()
 	var newRevision uint64
 	err = b.withStream(ctx, func() (err error) {

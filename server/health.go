@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/journal"
@@ -169,10 +170,11 @@ func (s *Server) checkLog() readinessCheck {
 func (s *Server) checkAppends(report *status.Report) readinessCheck {
 	if s.opts.AppendObstacle != nil {
 		if err := s.opts.AppendObstacle(); err != nil {
+			stopsElections := errors.Is(err, disk.ErrMajorityFull) || (s.opts.Cluster == nil && errors.Is(err, journal.ErrNoSpace))
 			return readinessCheck{
 				name:       "appends",
 				isOptional: true,
-				isCritical: s.opts.Cluster == nil && errors.Is(err, journal.ErrNoSpace), // nobody can be elected
+				isCritical: stopsElections,
 				detail:     "nothing can be stored: " + err.Error() + fullDiskAdvice(err),
 			}
 		}
@@ -205,7 +207,7 @@ func hasMajority(members []api.Member) bool {
 }
 
 func fullDiskAdvice(err error) string {
-	if errors.Is(err, journal.ErrNoSpace) {
+	if errors.Is(err, journal.ErrNoSpace) && !errors.Is(err, disk.ErrMajorityFull) {
 		return "; once there is space, journald exits and has to be restarted"
 	}
 	return ""

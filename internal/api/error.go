@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -123,6 +124,8 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 		logger.ErrorContext(ctx, "request failed", "error", err)
 		return NewError(http.StatusServiceUnavailable, "unavailable",
 			"the answer needs old records, and the archive can't be read; `journald status` and the server's log have the cause")
+	case errors.Is(err, disk.ErrMajorityFull):
+		return Unavailable("the disks of the cluster are full: make room")
 	case errors.Is(err, journal.ErrNoSpace):
 		return Unavailable("the journal's disk is full: make room; journald then exits and has to be restarted")
 	case ctx.Err() != nil:

@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/synadia-io/orbit.go/jetstreamext"
 
+	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -206,6 +207,9 @@ func (l *Log) commitRequest(r *appendRequest) error {
 		return nil
 	case outcomeFull:
 		r.err = fmt.Errorf("%w: %w", journal.ErrFull, err)
+		if code, _ := natsconn.Code(err); code == codeAccountFull && l.opts.Server != nil { // its account has no other limit
+			r.err = fmt.Errorf("%w: %w", journal.ErrNoSpace, disk.ErrMajorityFull)
+		}
 		return nil
 	case outcomeDuplicate:
 		// One known id makes the server refuse the whole batch. Find the stored
@@ -228,7 +232,7 @@ func (l *Log) publish(items []*outgoingMessage) error {
 		size += it.msg.Size()
 	}
 	timeout := attemptTimeout + time.Duration(size)*time.Second/minCommitBytesPerSecond
-	ctx, cancel := context.WithTimeout(l.lifetime, timeout)
+	ctx, cancel := l.attempts.Begin(l.lifetime, timeout)
 	defer cancel()
 
 	start := time.Now()
@@ -311,7 +315,7 @@ func (l *Log) confirmAcks(batch []*appendRequest) error {
 // has it at that sequence. Otherwise the message becomes pending again, and
 // confirmAck returns an error.
 func (l *Log) confirmAck(it *outgoingMessage) error {
-	ctx, cancel := context.WithTimeout(l.lifetime, attemptTimeout)
+	ctx, cancel := l.attempts.Begin(l.lifetime, attemptTimeout)
 	defer cancel()
 	sequence := it.ack.Sequence
 	it.ack = journal.Ack{}
@@ -383,7 +387,7 @@ func (l *Log) findOnSubject(subject string, after uint64, items map[string]*outg
 // nextOnSubject returns the first record of a subject at or after a sequence,
 // from the stream's leader.
 func (l *Log) nextOnSubject(subject string, from uint64) (*jetstream.RawStreamMsg, error) {
-	ctx, cancel := context.WithTimeout(l.lifetime, attemptTimeout)
+	ctx, cancel := l.attempts.Begin(l.lifetime, attemptTimeout)
 	defer cancel()
 	return l.stream.GetMsg(ctx, from, jetstream.WithGetMsgSubject(subject))
 }

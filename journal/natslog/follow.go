@@ -228,7 +228,7 @@ func (l *Log) createConsumer(
 	config.Replicas = 1
 	config.InactiveThreshold = consumerTimeout
 
-	requestCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	requestCtx, cancel := l.attempts.Begin(ctx, attemptTimeout)
 	defer cancel()
 	consumer, err := l.consumerJS.CreatePushConsumer(requestCtx, Name, config)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {

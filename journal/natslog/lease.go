@@ -58,6 +58,7 @@ var ErrLeaseLost = errors.New("lease lost")
 // Only IsCertain is safe for concurrent use.
 type Lease struct {
 	js       jetstream.JetStream
+	attempts *natsconn.Attempts
 	holder   string
 	ttl      time.Duration
 	replicas int
@@ -95,7 +96,8 @@ type heldLease struct {
 // NewLease returns the lease for this instance. It expires ttl after the last
 // renewal. 10 s is usual; Acquire refuses less than 500 ms.
 func (l *Log) NewLease(ttl time.Duration) *Lease {
-	return &Lease{js: l.js, holder: l.opts.Instance, ttl: ttl, replicas: l.replicas}
+	attempts := natsconn.NewAttempts(l.nc, natsnames.KV+LeaseBucket)
+	return &Lease{js: l.js, attempts: attempts, holder: l.opts.Instance, ttl: ttl, replicas: l.replicas}
 }
 
 // Acquire blocks until this instance holds the lease or ctx ends. The returned
@@ -158,7 +160,7 @@ func (l *Lease) IsCertain() bool {
 // tryAcquire creates the key, if there is none or its holder is gone. If the key
 // has our token, an earlier attempt with an unknown outcome has created it.
 func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, min(l.ttl, attemptTimeout))
+	ctx, cancel := l.attempts.Begin(ctx, min(l.ttl, attemptTimeout))
 	defer cancel()
 	if l.bucket == nil {
 		bucket, err := l.openBucket(ctx)
@@ -188,7 +190,7 @@ func (l *Lease) tryAcquire(ctx context.Context, token string) (uint64, error) {
 // bucket keeps its replicas, since the cluster may have grown.
 func (l *Lease) openBucket(ctx context.Context) (bucket jetstream.KeyValue, err error) {
 	wanted, least := l.replicas, l.replicas/2+1
-	switch existing, err := l.js.Stream(ctx, natsnames.KV+LeaseBucket); {
+	switch existing, err := natsconn.FindStream(ctx, l.js, natsnames.KV+LeaseBucket); {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 	case err != nil:
 		return nil, err
@@ -276,7 +278,7 @@ var (
 
 // renewOnce renews the lease, if the key still has the expected revision.
 func (l *Lease) renewOnce(ctx context.Context, h *heldLease, expires time.Time) error {
-	ctx, cancel := context.WithTimeout(ctx, min(l.requestTimeout(), time.Until(expires)))
+	ctx, cancel := l.attempts.Begin(ctx, min(l.requestTimeout(), time.Until(expires)))
 	defer cancel()
 
 	revision, err := l.bucket.Update(ctx, leaseKey, []byte(h.token), h.revision)

@@ -147,6 +147,7 @@ type Log struct {
 	// consumerJS serves consumers. It may be the same as js; see connectServer.
 	consumerJS jetstream.JetStream
 	stream     jetstream.Stream
+	attempts   *natsconn.Attempts
 
 	// See ConfirmedInfo. system is nil without access to the system account.
 	system    *nats.Conn
@@ -228,6 +229,7 @@ func (l *Log) start(ctx context.Context) error {
 		return err
 	}
 	l.onClose(l.queue.close)
+	l.attempts = natsconn.NewAttempts(l.nc, Name)
 
 	if err := l.openStream(ctx); err != nil {
 		return l.explainSilence(err)

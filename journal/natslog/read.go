@@ -207,7 +207,7 @@ func (l *Log) retry(ctx context.Context, action string, request func(context.Con
 	start := time.Now()
 	var err error
 	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		attemptCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		attemptCtx, cancel := l.attempts.Begin(ctx, attemptTimeout)
 		err = request(attemptCtx)
 		cancel()
 		if err == nil {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -191,6 +192,37 @@ func TestLossOfMembers(t *testing.T) {
 	closeLog(t, logs[1])
 	_, err = logs[0].ConfirmedInfo(bounded(t, 3*time.Second))
 	require.Error(t, err)
+}
+
+// deaf leaves its first question unanswered.
+type deaf struct {
+	jetstream.JetStream
+	wasAsked atomic.Bool
+}
+
+func (d *deaf) Stream(ctx context.Context, name string) (jetstream.Stream, error) {
+	if !d.wasAsked.Swap(true) {
+		<-ctx.Done()
+	}
+	return d.JetStream.Stream(ctx, name)
+}
+
+func TestLostRequestsDoNotWaitForTheirTimeout(t *testing.T) {
+	t.Parallel()
+	ctx := bounded(t, 3*time.Minute)
+	js := openAll(t, three(t)...)[0].JetStream()
+	require.NoError(t, natsconn.Retry(ctx, func(ctx context.Context) error {
+		_, err := natsconn.FindStream(ctx, &deaf{JetStream: js}, natslog.Name)
+		return err
+	}))
+
+	attempt, cancel := natsconn.NewAttempts(js.Conn(), natslog.Name).Begin(t.Context(), time.Hour)
+	defer cancel()
+	wait.For{Every: 500 * time.Millisecond}.Until(t, "an election ends the attempt", func() bool {
+		require.NoError(t, js.Conn().PublishRequest("$JS.API.STREAM.LEADER.STEPDOWN."+natslog.Name, nats.NewInbox(), nil))
+		return attempt.Err() != nil
+	})
+	require.ErrorIs(t, attempt.Err(), context.DeadlineExceeded)
 }
 
 // NATS places no copy on a member that has only just returned.

@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
@@ -16,6 +18,7 @@ const (
 	// longer than the interval of Raft's heartbeats, so that a member that has
 	// just come back hears of a healthy leader before it would depose it. A new
 	// group has none to depose, and NATS may have left its election to an absent server.
+	// Nor has a group at rest whose members all agree that it has none.
 	suspectedDelay  = 2 * pingInterval
 	leaderlessDelay = 2 * time.Second
 
@@ -34,6 +37,10 @@ const (
 	// campaignDelay is the time within which NATS acts on a push.
 	campaignDelay = time.Second
 
+	// A member that stops waits up to handOverTimeout for its successors.
+	handOverTimeout  = time.Second
+	handOverInterval = 10 * time.Millisecond
+
 	// dropInterval is how often a member without a majority withdraws.
 	dropInterval = 4 * time.Second
 )
@@ -47,8 +54,28 @@ const (
 type elections struct {
 	*Member
 	pending     map[string]pendingElection // by group
+	reigns      map[string]reign           // by group
 	hadMajority bool
 	droppedAt   time.Time
+}
+
+// reign ties the leader of a term to one run of its process. A member that is
+// restarted within a second misses too few pings to be suspected, but leads no more.
+type reign struct {
+	leader string
+	term   uint64
+	seenAt int // number of a ping
+	boot   string
+}
+
+// isAlive notes the state of the group, and reports whether its leader still runs.
+func (r *reign) isAlive(g natsserver.Group, p *peers) bool {
+	if r.leader != g.Leader || r.term != g.Term {
+		*r = reign{leader: g.Leader, term: g.Term, seenAt: p.lastPing()}
+	}
+	boot := p.bootAfter(g.Leader, r.seenAt)
+	r.boot = cmp.Or(r.boot, boot)
+	return g.Leader != "" && p.answered(g.Leader, suspectedAfter) && r.boot == boot
 }
 
 // pendingElection times the pushes of a group without a working leader.
@@ -58,6 +85,19 @@ type pendingElection struct {
 	firstAt time.Time // of the first push by any member
 	blindAt time.Time // of the next push by the clock
 	retryAt time.Time // of the next push, if the group stays at rest
+	busyAt  time.Time // when it was last seen not to be at rest, before the first push
+}
+
+// hasten makes the first push due if there is neither a leader to depose, nor a
+// vote to disturb.
+func (p *pendingElection) hasten(now time.Time, term uint64, isIdle, isAgreed bool) {
+	if term != p.term || !isIdle {
+		p.busyAt = now
+	}
+	p.term = term
+	if isAgreed && now.Sub(p.busyAt) >= restDelay {
+		p.firstAt, p.blindAt = now, now
+	}
 }
 
 // advance notes the state of the group, and reports whether a push is due.
@@ -75,20 +115,50 @@ func (p *pendingElection) advance(now time.Time, term uint64, isIdle bool) bool 
 	return isDue
 }
 
-func (e *elections) step(ctx context.Context) error {
-	meta := e.meta()
-	groups := map[string]natsserver.Group{natsserver.MetaGroup: meta}
-	maps.Copy(groups, e.Groups(natsserver.JournalAccount))
+func (m *Member) allGroups() map[string]natsserver.Group {
+	groups := map[string]natsserver.Group{natsserver.MetaGroup: m.meta()}
+	maps.Copy(groups, m.Groups(natsserver.JournalAccount))
+	return groups
+}
 
-	pending, logs := map[string]pendingElection{}, map[string]natsserver.LogEnd{}
-	for name, g := range groups {
-		hasLeader := g.Leader != "" && e.peers.answered(g.Leader, suspectedAfter)
-		if !hasLeader && e.peers.countHeard(g.Peers) >= g.Majority {
-			pending[name], logs[name] = e.push(ctx, name, g), g.LogEnd
+// handOver passes on all that this member leads. NATS does so too when it stops,
+// but may close its routes before the message is sent, and does not stay to vote.
+func (m *Member) handOver(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
+	defer cancel()
+	done := make(chan struct{})
+	go func() { // a disk that hangs must not hold up the stop
+		defer close(done)
+		for name := range m.allGroups() {
+			m.Retire(name)
 		}
+		isOpen := func(g natsserver.Group) bool { return g.Leader == "" && m.peers.countHeard(g.Peers) > g.Majority }
+		for sleep.For(ctx, handOverInterval) {
+			if !slices.ContainsFunc(slices.Collect(maps.Values(m.allGroups())), isOpen) {
+				return
+			}
+		}
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
 	}
-	e.pending = pending
-	e.peers.setLeaderless(logs)
+}
+
+func (e *elections) step(ctx context.Context) error {
+	groups := e.allGroups()
+	meta := groups[natsserver.MetaGroup]
+
+	pending, leaderless, reigns := map[string]pendingElection{}, map[string]natsserver.Group{}, map[string]reign{}
+	for name, g := range groups {
+		r := e.reigns[name]
+		if !r.isAlive(g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority {
+			pending[name], leaderless[name] = e.push(ctx, name, g), g
+		}
+		reigns[name] = r
+	}
+	e.pending, e.reigns = pending, reigns
+	e.peers.setLeaderless(leaderless)
 
 	if err := e.withdrawWithoutMajority(ctx, groups); err != nil {
 		return err
@@ -107,7 +177,11 @@ func (e *elections) push(ctx context.Context, name string, g natsserver.Group) p
 		if g.Leader != "" || g.Term == 0 {
 			first = time.Now().Add(suspectedDelay)
 		}
-		return pendingElection{firstAt: first, blindAt: first, retryAt: first}
+		return pendingElection{firstAt: first, blindAt: first, retryAt: first, busyAt: time.Now(), term: g.Term}
+	}
+	if g.Leader == "" && time.Now().Before(p.firstAt) {
+		isIdle := e.isIdle(ctx, name, g)
+		p.hasten(time.Now(), g.Term, isIdle, e.peers.agreeOnNoLeader(name, g))
 	}
 	if p.pushes == 0 && time.Since(p.firstAt) < headStart && !e.peers.goesFirst(name, g.LogEnd) {
 		return p

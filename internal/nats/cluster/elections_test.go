@@ -46,6 +46,60 @@ func TestSlowVoteIsNotStartedOver(t *testing.T) {
 	}
 }
 
+func TestOnlyAGroupAtRestWithoutALeaderIsPushedEarly(t *testing.T) {
+	firstPush := func(state func(step int) (term uint64, isIdle, isAgreed bool)) time.Duration {
+		start := time.Unix(0, 0)
+		p := pendingElection{busyAt: start, blindAt: start.Add(leaderlessDelay)}
+		for step, now := 0, start; now.Before(p.blindAt); step, now = step+1, now.Add(pingInterval) {
+			term, isIdle, isAgreed := state(step)
+			p.hasten(now, term, isIdle, isAgreed)
+		}
+		return p.blindAt.Sub(start)
+	}
+	require.Equal(t, restDelay, firstPush(func(int) (uint64, bool, bool) { return 0, true, true }))
+	require.Equal(t, leaderlessDelay, firstPush(func(int) (uint64, bool, bool) { return 0, true, false }), "one hears a leader")
+	require.Equal(t, leaderlessDelay, firstPush(func(s int) (uint64, bool, bool) { return 0, s%2 == 0, true }), "slow disks")
+	require.Equal(t, leaderlessDelay, firstPush(func(s int) (uint64, bool, bool) { return uint64(s), true, true }), "others campaign")
+}
+
+func TestAgreementNeedsAMajorityAndAllWhoAreHeard(t *testing.T) {
+	none := answer{ping: 20, ownPing: 20, whileLeaderless: 20, leaderless: map[string]natsserver.LogEnd{"g": {}}}
+	found := none
+	found.whileLeaderless--
+	agree := func(b, c answer) bool {
+		p := &peers{pings: 20, answers: map[string]answer{"a": none, "b": b, "c": c}}
+		return p.agreeOnNoLeader("g", natsserver.Group{Peers: []string{"a", "b", "c"}, Majority: 2})
+	}
+	require.True(t, agree(none, answer{}))
+	require.False(t, agree(answer{}, answer{}), "it is cut off")
+	require.False(t, agree(found, answer{}), "only its link to the leader is cut")
+	require.False(t, agree(none, found))
+}
+
+func TestRestartedLeaderIsMissedThoughItAnswers(t *testing.T) {
+	var r reign
+	p := &peers{answers: map[string]answer{}}
+	isAlive := func(term uint64, boot string) bool {
+		p.pings++
+		p.answers["a"] = answer{ping: p.pings, ownPing: p.pings, boot: boot}
+		return r.isAlive(natsserver.Group{Leader: "a", Term: term}, p)
+	}
+	require.True(t, isAlive(1, "first"))
+	require.True(t, isAlive(1, "first"))
+	require.False(t, isAlive(1, "second"))
+	require.True(t, isAlive(2, "second"))
+	require.True(t, isAlive(2, "third"), "the answer before may have been older than the election")
+}
+
+func TestHighestTermGoesFirstAmongEqualLogs(t *testing.T) {
+	for term, want := range map[uint64]bool{4: true, 6: false} {
+		other := answer{leaderless: map[string]natsserver.LogEnd{"g": {}}, terms: map[string]uint64{"g": term}}
+		p := &peers{answers: map[string]answer{"b": other}}
+		p.setLeaderless(map[string]natsserver.Group{"g": {Term: 5}})
+		require.Equal(t, want, p.goesFirst("g", natsserver.LogEnd{}))
+	}
+}
+
 func TestLongestLogGoesFirst(t *testing.T) {
 	_, url := natsenv.Server(t)
 	members := map[string]*peers{}
@@ -65,7 +119,7 @@ func TestLongestLogGoesFirst(t *testing.T) {
 		for name, p := range members {
 			p.setLeaderless(nil)
 			if end, ok := logs[name]; ok {
-				p.setLeaderless(map[string]natsserver.LogEnd{"g": end})
+				p.setLeaderless(map[string]natsserver.Group{"g": {LogEnd: end}})
 			}
 		}
 		wait.Until(t, want+" alone goes first", func() bool {

@@ -106,7 +106,7 @@ func (m *Member) journal(ctx context.Context) (awaited string, s jetstream.Strea
 	if awaited, _ := m.awaitedMajority(ctx); awaited != "" {
 		return awaited, nil, nil
 	}
-	s, err = m.js.Stream(ctx, natslog.Name)
+	s, err = natsconn.FindStream(ctx, m.js, natslog.Name)
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 		return "", nil, nil

@@ -10,12 +10,14 @@
 //     new leaders at once (elections.go).
 //   - Every stream gets its copies (streams.go), and those in memory work with
 //     any majority (rescue.go).
+//   - Full disks stop the records, and not the leases (room.go).
 //   - An operator can take a member out (remove.go).
 package cluster
 
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -68,6 +70,7 @@ type Member struct {
 	tasks       sync.WaitGroup
 
 	copiesError atomic.Pointer[error]
+	isFull      atomic.Bool // see room
 }
 
 // New returns a member, if the options are valid.
@@ -138,7 +141,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	if m.js, err = jetstream.New(conn); err != nil {
 		return fmt.Errorf("use JetStream: %w", err)
 	}
-	own := reply{Name: m.name, Importing: m.opts.Log.Importing}
+	own := reply{Name: m.name, Boot: rand.Text(), Importing: m.opts.Log.Importing}
 	if m.admission.credential != empty {
 		own.Journal = m.dir.Identity()
 	}
@@ -149,6 +152,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	lifetime, stop := context.WithCancel(context.WithoutCancel(ctx))
 	m.stop = stop
 	m.every(lifetime, pingInterval, m.peers.ping)
+	m.every(lifetime, roomInterval, (&room{Member: m}).step)
 	m.every(lifetime, pingInterval, (&elections{Member: m}).step)
 	m.every(lifetime, rescueInterval, (&rescue{Member: m, groups: map[string]bucketGroup{}}).step)
 
@@ -212,6 +216,9 @@ func (m *Member) every(ctx context.Context, interval time.Duration, step func(co
 func (m *Member) Shutdown(ctx context.Context) error {
 	m.stop()
 	m.tasks.Wait()
+	if m.peers != nil {
+		m.handOver(ctx)
+	}
 	for _, conn := range m.connections {
 		conn.Close()
 	}

@@ -56,9 +56,12 @@ type reply struct {
 	Journal   identity.Journal `json:"journal,omitempty"` // of its data directory
 	Members   []string         `json:"members,omitempty"`
 	Importing bool             `json:"importing,omitempty"`
+	Boot      string           `json:"boot,omitempty"` // differs after each start
+	LacksRoom bool             `json:"lacksRoom,omitempty"`
 
 	// Leaderless has the Raft groups in which the member would start an election.
 	Leaderless map[string]natsserver.LogEnd `json:"leaderless,omitempty"`
+	Terms      map[string]uint64            `json:"terms,omitempty"` // of these groups
 }
 
 // answer has the numbers of the newest pings that a member has answered.
@@ -66,6 +69,12 @@ type answer struct {
 	ping, whileImporting, whileLeaderless int
 	journal                               identity.Journal
 	leaderless                            map[string]natsserver.LogEnd
+	terms                                 map[string]uint64
+
+	// These are from the newest answer that journald itself has given.
+	ownPing   int
+	boot      string
+	lacksRoom bool
 }
 
 func newPeers(system *nats.Conn, own reply, members []string) (*peers, error) {
@@ -130,7 +139,10 @@ func (p *peers) receive(m *nats.Msg) {
 		a.journal, p.firstJournal = journal, cmp.Or(p.firstJournal, number)
 	}
 	if len(r.Leaderless) > 0 {
-		a.whileLeaderless, a.leaderless = number, r.Leaderless
+		a.whileLeaderless, a.leaderless, a.terms = number, r.Leaderless, r.Terms
+	}
+	if r.Boot != "" && number >= a.ownPing {
+		a.ownPing, a.boot, a.lacksRoom = number, r.Boot, r.LacksRoom
 	}
 	if r.Importing {
 		a.whileImporting = number
@@ -187,22 +199,55 @@ func (p *peers) countHeard(ids []string) (n int) {
 }
 
 // setLeaderless tells the others in which groups this member would start an election.
-func (p *peers) setLeaderless(groups map[string]natsserver.LogEnd) {
+func (p *peers) setLeaderless(groups map[string]natsserver.Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.ownReply.Leaderless = groups
+	p.ownReply.Leaderless, p.ownReply.Terms = map[string]natsserver.LogEnd{}, map[string]uint64{}
+	for name, g := range groups {
+		p.ownReply.Leaderless[name], p.ownReply.Terms[name] = g.LogEnd, g.Term
+	}
+}
+
+// agreeOnNoLeader reports whether a majority of a group, and all of it that this
+// member hears, have just said that they have no leader.
+func (p *peers) agreeOnNoLeader(name string, g natsserver.Group) bool {
+	needed := max(p.countHeard(g.Peers), g.Majority)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, id := range g.Peers {
+		a := p.answers[id]
+		if _, ok := a.leaderless[name]; ok && a.whileLeaderless >= max(a.ownPing, p.pings-1) {
+			needed--
+		}
+	}
+	return needed <= 0 && g.Leader == ""
+}
+
+// bootAfter names the run of a member that has answered a later ping, or is "".
+func (p *peers) bootAfter(id string, ping int) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a := p.answers[id]; a.ownPing > ping {
+		return a.boot
+	}
+	return ""
 }
 
 // goesFirst reports whether this member has the longest log of those that would start
-// the election of a group, and among equals the lowest id.
+// the election of a group, and among equals the highest term, then the lowest id. A
+// request for votes in an old term is refused.
 func (p *peers) goesFirst(group string, own natsserver.LogEnd) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	self := natsconn.PeerID(p.ownReply.Name)
 	for id, a := range p.answers {
 		other, ok := a.leaderless[group]
+		var byTerm int
+		if term, isTold := a.terms[group]; isTold {
+			byTerm = cmp.Compare(term, p.ownReply.Terms[group])
+		}
 		if ok && id != self && p.pings-a.whileLeaderless <= suspectedAfter &&
-			cmp.Or(slices.Compare(other[:], own[:]), cmp.Compare(self, id)) > 0 {
+			cmp.Or(slices.Compare(other[:], own[:]), byTerm, cmp.Compare(self, id)) > 0 {
 			return false
 		}
 	}

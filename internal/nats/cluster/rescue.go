@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	rescueInterval = 500 * time.Millisecond
+	rescueInterval = pingInterval
 
 	// stuckFor is how long a bucket must make no progress before it is replaced.
 	// A leader tells its followers of a commit within a second.
@@ -56,6 +56,7 @@ type rescue struct {
 type bucketGroup struct {
 	name      string
 	createdAt time.Time
+	removedAt time.Time // when this member last asked for its removal
 }
 
 // stuckGroup is a group that has committed nothing since it began to look stuck.
@@ -111,7 +112,12 @@ func (r *rescue) step(ctx context.Context) error {
 
 		s, lacksVoters := before[name], r.lacksVoters(ctx, name, g, absent)
 		s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
-		if !s.isDue(time.Now(), lacksVoters || absent > 0) || !r.peers.answered(meta.Leader, suspectedAfter) {
+		// Without a leader and without voters there is no progress to wait for. But a
+		// second removal could hit the successor.
+		isHopeless := lacksVoters && r.peers.agreeOnNoLeader(name, g) &&
+			time.Since(s.since) >= restDelay && time.Since(r.groups[bucket].removedAt) >= stuckFor
+		isDue := isHopeless || s.isDue(time.Now(), lacksVoters || absent > 0)
+		if !isDue || !r.peers.answered(meta.Leader, suspectedAfter) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
@@ -181,6 +187,7 @@ func rescuer(present []natsconn.RaftState, isMemberAway bool) string {
 // answer, since only the bucket's leader would give one.
 func (r *rescue) remove(ctx context.Context, bucket string) error {
 	r.logger.WarnContext(ctx, "replacing a bucket in memory that makes no progress; leases stay valid", "stream", bucket)
+	r.groups[bucket] = bucketGroup{name: r.groups[bucket].name, removedAt: time.Now()}
 	conn := r.js.Conn()
 	if err := conn.PublishRequest("$JS.API.STREAM.DELETE."+bucket, conn.NewInbox(), nil); err != nil {
 		return fmt.Errorf("replace %s: %w", bucket, err)

@@ -73,7 +73,7 @@ func WithAvailableReplicas(wanted, least int, create func(replicas int) error) e
 func OpenStream(
 	ctx context.Context, js jetstream.JetStream, config jetstream.StreamConfig,
 ) (s jetstream.Stream, created bool, err error) {
-	s, err = js.Stream(ctx, config.Name)
+	s, err = FindStream(ctx, js, config.Name)
 	if !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return s, false, err
 	}
@@ -90,7 +90,7 @@ func OpenStream(
 	// Another process is creating the stream. Until that is done, a cluster
 	// refuses the name, and does not find the stream either.
 	for {
-		s, err = js.Stream(ctx, config.Name)
+		s, err = FindStream(ctx, js, config.Name)
 		if !errors.Is(err, jetstream.ErrStreamNotFound) || !sleep.For(ctx, pollInterval) {
 			return s, false, err
 		}

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
+
 	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -59,6 +61,21 @@ func (s *Server) Obstacle() error {
 	}
 	if at := s.outOfDescriptorsAt.Load(); at != nil && now.Sub(*at) < descriptorShortageWindow {
 		return errNoFileDescriptors
+	}
+	return nil
+}
+
+// RefuseFiles makes the streams on disk that this server leads refuse all messages,
+// or accept them again. Senders are told that the account is full.
+func (s *Server) RefuseFiles(refuse bool) error {
+	var limits map[string]server.JetStreamAccountLimits
+	if refuse {
+		limits = map[string]server.JetStreamAccountLimits{"": {
+			MaxStore: 0, MaxMemory: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1, MemoryMaxStreamBytes: -1, StoreMaxStreamBytes: -1,
+		}}
+	}
+	if err := s.server.GlobalAccount().UpdateJetStreamLimits(limits); err != nil {
+		return fmt.Errorf("limit the streams on disk: %w", err)
 	}
 	return nil
 }

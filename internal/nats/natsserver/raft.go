@@ -91,6 +91,14 @@ func (s *Server) StepDown(group string) {
 	}
 }
 
+// Retire is [Server.StepDown] for good. The server still votes, and stores entries.
+func (s *Server) Retire(group string) {
+	if node := lookupRaftNode(s.server, group); node != nil {
+		_ = node.StepDown() // fails only if this server does not lead
+		node.SetObserver(true)
+	}
+}
+
 // nats-server exports RaftNode with its method Campaign, but no way to get one,
 // and its election timeout is no option. If a later version drops this method,
 // the program does not link. See docs/internals/adr/027-early-elections.md.

@@ -1,0 +1,110 @@
+package natsconn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// answerGrace is for the answers that follow the news of an election, such as
+// that to the creation of the stream.
+const answerGrace = 30 * time.Millisecond
+
+var errNewLeader = fmt.Errorf("the stream has a new leader: %w", context.DeadlineExceeded)
+
+// Attempts times requests to a stream out as soon as it has a new leader, since
+// nobody answers those that the former one has got. A shorter timeout would do
+// the same, but fail on a slow disk. The nil value has only the timeout.
+type Attempts struct {
+	mu    sync.Mutex
+	reign context.Context
+	end   context.CancelFunc
+}
+
+// NewAttempts listens for the elections of a stream until the connection is closed.
+// It returns nil unless the server is an embedded member: others may not allow it.
+func NewAttempts(conn *nats.Conn, stream string) *Attempts {
+	if !isMember(conn) {
+		return nil
+	}
+	a := &Attempts{}
+	a.reign, a.end = context.WithCancel(context.Background())
+	// It fails only on a closed connection, and then so does each request.
+	_, _ = conn.Subscribe("$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED."+stream, func(*nats.Msg) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		time.AfterFunc(answerGrace, a.end)
+		a.reign, a.end = context.WithCancel(context.Background())
+	})
+	return a
+}
+
+func isMember(conn *nats.Conn) bool {
+	return conn.ConnectedClusterName() != "" && conn.Opts.InProcessServer != nil
+}
+
+// Begin returns the context of one request.
+func (a *Attempts) Begin(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	if a == nil {
+		return ctx, cancel
+	}
+	ctx, abandon := context.WithCancelCause(ctx)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	stop := context.AfterFunc(a.reign, func() { abandon(errNewLeader) })
+	return attempt{ctx}, func() {
+		stop()
+		cancel()
+	}
+}
+
+// attempt reports an election as a timeout, whose outcome is just as unknown.
+type attempt struct{ context.Context }
+
+func (a attempt) Err() error {
+	err := a.Context.Err()
+	if err != nil && errors.Is(context.Cause(a.Context), errNewLeader) {
+		return context.DeadlineExceeded
+	}
+	return err
+}
+
+// A member repeats a question at askInterval, up to maxAsks times.
+const (
+	askInterval = 200 * time.Millisecond
+	maxAsks     = 10
+)
+
+// FindStream looks a stream up. A cluster drops the question during an election.
+// So a member asks again while it still waits, and the first answer counts.
+func FindStream(ctx context.Context, js jetstream.JetStream, name string) (jetstream.Stream, error) {
+	if !isMember(js.Conn()) {
+		return js.Stream(ctx, name)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type answer struct {
+		stream jetstream.Stream
+		err    error
+	}
+	answers := make(chan answer, maxAsks)
+	for range maxAsks {
+		go func() {
+			stream, err := js.Stream(ctx, name)
+			answers <- answer{stream, err}
+		}()
+		select {
+		case a := <-answers:
+			return a.stream, a.err
+		case <-time.After(askInterval):
+		}
+	}
+	a := <-answers
+	return a.stream, a.err
+}
