@@ -80,6 +80,10 @@ func (k *Candidate) reportsHealth() bool { return k.Joined != 0 && !k.Reported.I
 func (d *decider) updateAllSilentAlert() {
 	if d.group.areAllSilent() && !d.hasSilentOneReturned() {
 		d.raiseAlert(alertObserversSilent, 0, func() string {
+			if d.group.has(feature.FactualAlerts) {
+				return fmt.Sprintf("no candidate with health checks has sent a heartbeat or report for %s; check them and the network",
+					time.Duration(d.group.Policy.Health.StaleAfter))
+			}
 			n, spread := d.group.timeBetweenFirstAndLastSilence()
 			return fmt.Sprintf("all %d agents went silent within %s, as by a common cause", n, spread)
 		})
