@@ -7,7 +7,7 @@
 # listen: 127.0.0.1:8086
 # insecure: false
 
-# Further names that requests on a loopback address may have, beside localhost.
+# Additional Host headers to accept on loopback, such as the name of a reverse proxy.
 # hosts: []
 
 # Certificate of the HTTP API, and the CA of the clients' certificates. The files are read again when they change.
