@@ -65,6 +65,8 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 	switch {
 	case key == "groups[].policy":
 		return "| `groups[].policy` | map | | The keys of `defaults.policy`, for this group. |\n"
+	case key == "observe.consul":
+		return "| `observe.consul` | map | | The keys of `observe.etcd`. |\n"
 	case field.Type.Name() == "TLS" && key != "nats.tls":
 		return fmt.Sprintf("| %#q | map | | The keys of `nats.tls`. |\n", key)
 	case value.Kind() == reflect.Pointer:

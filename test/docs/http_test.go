@@ -25,7 +25,7 @@ const httpIntroduction = `# HTTP routes
 Each operation, with a request and the answer of a real server. Long answers are
 cut. JOURNALD_SERVER is the server's URL. [HTTP conventions](http-conventions.md) has the common
 rules and the errors, and [openapi.json](../../server/assets/openapi.json) the
-schemas. Names in paths are percent-encoded.
+schemas. Names in paths are percent-encoded, and the status is 200 unless another is given.
 `
 
 type operation struct {
@@ -177,8 +177,11 @@ func (e example) run(t *testing.T, s *docpage.Shell, route string) string {
 	body := s.Run(script)
 	status := strings.Fields(s.Run("cat headers"))[1]
 	require.Regexp(t, cmp.Or(e.Status, "20."), status, "%s needs an entry in testdata/requests.yaml: %s", route, body)
-	text := fmt.Sprintf("```sh\n%s\n```\n\nStatus %s\n", command, strings.TrimSpace(status+". "+e.Note))
-	if body != "" {
+	text := fmt.Sprintf("```sh\n%s\n```\n", command)
+	if status != "200" {
+		text += "\nStatus " + strings.TrimSpace(status+". "+e.Note) + "\n"
+	}
+	if body != "" && e.Note == "" { // a note says what the error would
 		text += "\n```text\n" + excerpt(body) + "\n```\n"
 	}
 	return text
