@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/lib/disk"
 )
 
 // lossShows is the length of a fault that outlasts any leader without renewals:
@@ -35,6 +39,45 @@ func restartAll(c *cluster) {
 	}
 }
 
+// TestRollback restarts the leader of the heartbeats at once, with a disk from before
+// their bucket. It answers the pings of the others, and can't call an election itself.
+func TestRollback(t *testing.T) {
+	withJournald(t, setup{size: 3}, func(j *journald) {
+		o := &operator{journald: j}
+		for _, h := range j.members {
+			o.cloneDisk(h, j.path(h.name+".old"))
+		}
+		j.episode("the bucket is replaced", j.inject(blow{"one-away-one-restarted", heartbeats, 2}))
+		for range setting[int](t, "CHAOS_ROUNDS") {
+			j.harmless("a disk is rolled back", func() { o.rollBack(j.pick(heartbeats)) })
+		}
+	})
+}
+
+// TestFullDisks lets another program fill all disks, and then restarts a member.
+func TestFullDisks(t *testing.T) {
+	withJournald(t, setup{size: 3, identities: true, smallDisks: true}, func(j *journald) {
+		leave := func(free uint64) {
+			for _, h := range j.members {
+				usage, err := disk.Stat(j.data(h))
+				require.NoError(t, err)
+				j.run("mount -o remount,size=%d %s", usage.Used+free, j.data(h))
+			}
+		}
+		j.harmless("all disks are full", func() {
+			leave(8 << 20)
+			for _, h := range j.members {
+				(&operator{journald: j}).awaitCheck("no majority of the members has room", h)
+			}
+			leave(0)
+			j.pause(seconds(lossShows))
+			require.False(t, j.write(j.members[0], -1))
+			j.restart(j.pick(heartbeats))
+			leave(1 << 30)
+		})
+	})
+}
+
 var majorityFaults = []string{"two-down-one-back", "all-down-two-back", "one-away-one-restarted"}
 
 func TestMajority(t *testing.T) {
@@ -51,7 +94,7 @@ func TestMajority(t *testing.T) {
 func loseMajority(c *cluster, fault string) {
 	for i := range setting[int](c.t, "CHAOS_ROUNDS") {
 		b := blow{fault, roles[i%len(roles)], []int{30, lossShows, 2}[i%3]}
-		c.episode(b.String(), c.inject(b))
+		c.outage(b.String(), c.inject(b))
 	}
 }
 

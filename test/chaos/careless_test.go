@@ -31,7 +31,7 @@ func TestCareless(t *testing.T) {
 		}
 		slips := map[string]func(){
 			"a lost machine boots":        o.bootLostMachine,
-			"a disk is rolled back":       o.rollBack,
+			"a disk is rolled back":       func() { o.rollBack(o.anyMember()) },
 			"cloned disks are started":    o.startClones,
 			"a restore beside production": o.restoreBeside,
 			"a drill":                     o.drill,
@@ -110,8 +110,7 @@ func (o *operator) bootLostMachine() {
 }
 
 // rollBack is the one slip that needs no word: the member catches up.
-func (o *operator) rollBack() {
-	h := o.anyMember()
+func (o *operator) rollBack(h *host) {
 	o.stop(syscall.SIGKILL, h)
 	o.copyDisk(o.path(h.name+".old"), o.data(h))
 }

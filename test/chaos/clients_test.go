@@ -5,6 +5,7 @@ package chaos_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -26,11 +27,14 @@ func (j *journald) campaign(w *worker) {
 		defer connection.Close() //nolint:errcheck // the scenario is over
 		err = candidate.Run(j.ctx, candidate.Config{
 			Client: measuredClient{connection, w}, Name: w.name, Components: []string{w.component.name},
-			Address: w.name + ":80", Priority: w.priority, StopWithin: 2 * pinnedStop, Logger: logger,
+			Address: w.name + ":80", Priority: w.priority, StopWithin: 2 * pinnedStop, Checks: j.checks(), Logger: logger,
 		}, candidate.Callbacks{OnGranted: func(ctx context.Context, t *candidate.Term) error {
 			epoch, err := t.Epoch(ctx)
 			if err == nil {
 				w.lead(ctx, t.Session, epoch)
+				if cause, isYield := errors.AsType[*candidate.Yielded](context.Cause(ctx)); isYield && w.component.isHealthy() {
+					j.failf("%s is replaced without a fault of its own: %v", w.name, cause)
+				}
 			}
 			return err
 		}})

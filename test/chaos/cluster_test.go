@@ -124,6 +124,13 @@ func (c *cluster) harmless(name string, fault func()) {
 	}
 }
 
+// outage is an episode that hits all workers alike, so the same ones must lead after it.
+func (c *cluster) outage(name string, fault func()) {
+	if f := c.episode(name, fault); f.failovers > 0 {
+		c.missf("%s: %d leaders were replaced without a fault of their own", name, f.failovers)
+	}
+}
+
 // repair heals the network, and lets every member run.
 func (c *cluster) repair() {
 	c.heal()

@@ -12,6 +12,7 @@ import (
 // longest one.
 type figures struct {
 	lost      int           // terms of healthy leaders that ended
+	failovers int           // healthy leaders that were followed by another worker
 	moved     int           // terms of pinned candidates that began
 	noWrite   time.Duration // between two acknowledged writes, through any member
 	noRenewal time.Duration // from a healthy leader's attempt to renew, to its next success
@@ -25,6 +26,7 @@ type figures struct {
 
 func (f *figures) add(g figures) {
 	f.lost += g.lost
+	f.failovers += g.failovers
 	f.moved += g.moved
 	f.noWrite = max(f.noWrite, g.noWrite)
 	f.noRenewal = max(f.noRenewal, g.noRenewal)
@@ -36,8 +38,9 @@ func (f *figures) add(g figures) {
 }
 
 func (f figures) String() string {
-	return fmt.Sprintf("lost=%d noWrite=%.1fs noRenewal=%.1fs noLeader=%.1fs recovery=%.1fs stale=%.1fs moved=%d | lateTimer=%.2fs slowSync=%.2fs",
-		f.lost, f.noWrite.Seconds(), f.noRenewal.Seconds(), f.noLeader.Seconds(), f.recovery.Seconds(), f.stale.Seconds(),
+	return fmt.Sprintf("lost=%d failovers=%d noWrite=%.1fs noRenewal=%.1fs noLeader=%.1fs recovery=%.1fs stale=%.1fs moved=%d"+
+		" | lateTimer=%.2fs slowSync=%.2fs",
+		f.lost, f.failovers, f.noWrite.Seconds(), f.noRenewal.Seconds(), f.noLeader.Seconds(), f.recovery.Seconds(), f.stale.Seconds(),
 		f.moved, f.lateTimer.Seconds(), f.slowSync.Seconds())
 }
 

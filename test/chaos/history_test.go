@@ -71,6 +71,9 @@ func (h *history) begin(c *component, holder, session string, epoch uint64) {
 		if epoch <= last.epoch {
 			h.c.failf("%s: epoch %d follows epoch %d", c, epoch, last.epoch)
 		}
+		if c.group == healthyGroup && holder != last.holder {
+			h.c.meter.note(figures{failovers: 1})
+		}
 		if last.isOpen() {
 			h.c.failf("%s: %s begins while %s still leads", c, holder, last.holder)
 		} else if c.isHealthy() {

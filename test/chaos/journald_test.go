@@ -37,6 +37,8 @@ type setup struct {
 	targets    bool // in Kubernetes and ZooKeeper
 	released   bool // the members run the last release, and so do some agents
 	callers    bool // with identities, the examples in other languages are workers too
+	smallDisks bool // each member has a file system of its own
+	fastChecks bool // of the workers' database; their reports triple the load
 	archive    bool
 	retention  bool // for the next start of a member
 }
@@ -54,6 +56,8 @@ type journald struct {
 
 	acknowledged sync.Map // the sequence of each event, by id
 	strongReads  atomic.Int64
+
+	isDatabaseDown atomic.Bool // that of the workers
 }
 
 // withJournald runs a story on a cluster under load, and then audits it.
@@ -69,6 +73,12 @@ func withJournald(t *testing.T, s setup, story func(*journald)) {
 		}
 		if s.targets {
 			j.startTargets()
+		}
+		if s.smallDisks {
+			for _, h := range j.members {
+				require.NoError(t, os.Mkdir(j.data(h), 0o700))
+				j.run("mount -t tmpfs -o size=1g tmpfs %s", j.data(h))
+			}
 		}
 		if s.released {
 			j.program = setting[string](t, "CHAOS_RELEASE")

@@ -10,6 +10,8 @@
 package chaos_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -59,12 +61,29 @@ func isolated(t *testing.T, scenario func()) {
 	cmd.Stdout = io.MultiWriter(t.Output(), report)
 	cmd.Stderr = cmd.Stdout
 	testenv.Leash(cmd)
-	err = cmd.Run()
+	err = errors.Join(cmd.Run(), findPanic(dir))
 	require.NoError(t, report.Close())
 	if err != nil {
 		t.Fatalf("%v with SEED=%s; logs and data are in %s", err, os.Getenv("CHAOS_SEED"), dir)
 	}
 	require.NoError(t, os.RemoveAll(dir))
+}
+
+var panicLine = regexp.MustCompile(`(?m)^(panic|fatal error): .*|goroutine \d+ \[running.{0,300}`)
+
+// findPanic searches the logs, since a process may recover, or may be expected to exit.
+func findPanic(dir string) error {
+	logs, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	for _, log := range logs {
+		text, readErr := os.ReadFile(log)
+		if err = errors.Join(err, readErr); !bytes.Contains(text, []byte("goroutine ")) {
+			continue
+		}
+		if line := panicLine.Find(text); line != nil {
+			return fmt.Errorf("%s has a panic: %s", filepath.Base(log), line)
+		}
+	}
+	return err
 }
 
 // setting returns the value of a variable that test.mk sets.
