@@ -16,7 +16,7 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// These are all the allowances that journald gets. docs/internals/testing.md states them.
+// These are all the allowances that journald gets.
 const (
 	// tolerance is the error of a time. Stalls of the machine are added to it.
 	tolerance = time.Second
