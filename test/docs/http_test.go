@@ -77,7 +77,6 @@ func TestGeneratedHTTP(t *testing.T) {
 	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String(), bodies)
 }
 
-
 // routePage explains only once what several routes share.
 type routePage struct {
 	uses       map[parameter]int

@@ -35,4 +35,3 @@ func TestReadmeIncident(t *testing.T) {
 	varying := regexp.MustCompile(`\d\d:\d\d:\d\d UTC(, .* ago)?|\d+ ms|\n`)
 	s.Await(why.Command+` | tr '\n' ' '`, varying.ReplaceAllString(why.Text, "…"))
 }
-
