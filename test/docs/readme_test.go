@@ -7,6 +7,12 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
+func TestReadme(t *testing.T) {
+	s := newShell(t)
+	follow(s, "journald serve &", "journald check")
+	s.Follow(docpage.Read(t, root+"README.md", "Try it"))
+}
+
 // The incident in the README gives the same words, apart from its
 // times and the line breaks that depend on them.
 func TestReadmeIncident(t *testing.T) {
