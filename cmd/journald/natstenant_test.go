@@ -115,7 +115,7 @@ func TestTenantWithFewRights(t *testing.T) {
 	})
 }
 
-// The permissions are those in docs/operations/own-nats.md.
+// The permissions are those in docs/operations/infrastructure.md.
 func TestTenantBehindALeafNode(t *testing.T) {
 	t.Parallel()
 	address := testenv.FreeAddresses(t, 1)[0]
