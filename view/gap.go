@@ -224,20 +224,6 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	}
 }
 
-// dateLapse tells how well the latest possible renewal of the open term dates its end.
-// A takeover counts as a renewal of all leases, so the real one may be much older.
-func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
-	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
-	switch {
-	case !d.group.has(feature.Downtime):
-	case proven.IsZero() && renewed.Sub(d.liveness.Since) < clockTolerance:
-		return proven, journal.EndUnmeasured
-	case renewed.Sub(proven) > clockTolerance/2:
-		return proven, ""
-	}
-	return time.Time{}, ""
-}
-
 // noteVacancy keeps the facts of a revoke that later rules and reports need.
 func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	c := f.component

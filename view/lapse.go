@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // applyLapse ends the work of the term with the epoch d.Sequence at its last renewal (rule Lapse).
@@ -71,4 +73,31 @@ func (g *Group) HasStandby(c *Component, live Liveness) bool {
 		hasLapsed := c.Term != nil && c.Term.HasLapsed() && !c.Term.Released && c.Term.holderKey(g) == k.holderKey(g)
 		return !hasLapsed && !k.Excluded && k.Silent == nil && !k.hasLostLease() && d.isAlive(k)
 	})
+}
+
+// dateLapse tells how well the latest possible renewal of the open term dates its end.
+// A takeover counts as a renewal of all leases, so the real one may be much older.
+func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
+	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
+	switch {
+	case !d.group.has(feature.Downtime):
+	case proven.IsZero() && renewed.Sub(d.liveness.Since) < clockTolerance:
+		return proven, journal.EndUnmeasured
+	case renewed.Sub(proven) > clockTolerance/2:
+		return proven, ""
+	}
+	return time.Time{}, ""
+}
+
+// ProvenUntil returns the last time at which the holder of a managed term is known to
+// have run, or zero.
+func (l Liveness) ProvenUntil(g *Group, t *Term) time.Time {
+	if l.Proven == nil || g.Policy.Election != policy.Managed {
+		return time.Time{}
+	}
+	proven := l.Proven(t.holderKey(g))
+	if proven.IsZero() {
+		return proven
+	}
+	return maxTime(proven, maxTime(t.Since, t.Began.timeOrZero())).UTC()
 }

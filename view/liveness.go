@@ -89,19 +89,6 @@ func (l Liveness) lastHeartbeat(h Holder) (sequence uint64, hasSent bool) {
 	return l.LastHeartbeat(h)
 }
 
-// ProvenUntil returns the last time at which the holder of a managed term is known to
-// have run, or zero.
-func (l Liveness) ProvenUntil(g *Group, t *Term) time.Time {
-	if l.Proven == nil || g.Policy.Election != policy.Managed {
-		return time.Time{}
-	}
-	proven := l.Proven(t.holderKey(g))
-	if proven.IsZero() {
-		return proven
-	}
-	return maxTime(proven, maxTime(t.Since, t.Began.timeOrZero())).UTC()
-}
-
 // UnprovenSince returns the time since which it is not known whether the holder of an
 // open term runs, if that is longer ago than a lease, and the lease has not expired.
 // Otherwise it returns zero.

@@ -330,3 +330,58 @@ func (d *decider) updateYieldIgnoredAlert() {
 			t.Candidate, formatTime(t.Yield.Since), remedy)
 	})
 }
+
+// applyYield handles a decision that the leader must yield.
+func (f *recordApplier) applyYield(d *journal.Yield) judgement {
+	c := f.component
+	if why := f.voidReason(&d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+	t := c.Term
+	isOpen := t != nil && t.Session == d.Session
+	if !isOpen || (t.Yield != nil && !c.hasNewTransfer(f.view.time)) {
+		return f.result(Stale, "the session is not open, or was told already")
+	}
+
+	// The yield carries out the pending transfer only if it cites it as a
+	// cause. Otherwise it was decided because of the leader's health.
+	h := c.mutableHandover()
+	order := h.Transfer
+	if t.Yield != nil && !slices.Contains(d.Cause, order.Sequence) {
+		return f.result(Stale, "a newer transfer has replaced the order")
+	}
+	if order != nil && !slices.Contains(d.Cause, order.Sequence) {
+		order = nil
+	}
+
+	replaced, balances := t.Yield != nil, d.Balances && f.group.has(feature.Balance)
+	f.group.index.countYield(t, -1)
+	t.Yield = &Yield{
+		Sequence: f.record.Sequence,
+		Reason:   d.Reason,
+		To:       d.To,
+		Since:    f.view.time,
+		Ordered:  order != nil || balances,
+		Balances: balances,
+	}
+	f.group.index.countYield(t, 1)
+	f.noteYieldUnderWay()
+	if order != nil {
+		t.Yield.Forced = order.Force
+	} else if !balances && (!t.Unfit || f.group.YieldsByLockSeizure(c)) {
+		// Correcting a grant to an unfit candidate is exempt from the rate
+		// limit, unless it means taking the lock away (rule LockHandover).
+		f.countYield()
+	}
+	f.steerSharedElection()
+	h.Transfer = nil
+	t.Unfit = false
+	t.Held = 0
+
+	// A yield that replaces an ignored one doesn't raise the group's version.
+	// Neither did the operator's transfer that asked for it.
+	if replaced {
+		return f.appliedWithoutVersionBump()
+	}
+	return f.appliedResult()
+}
