@@ -20,9 +20,10 @@ import (
 //
 //	the lease has ended, and nobody can take over     lapsesWithoutFailover
 //	the holder reports its stop after its lease       lapsesBefore
-//	a leader of an external election was killed       lapsesOfKilled, in killed.go
+//	a leader of an external election was killed       lapsesOfKilled
 //
-// The date is always the last heartbeat that proves the holder to have run, see proofs.go.
+// The date is the last heartbeat that proves the holder to have run, see proofs.go. Without one it is the
+// latest possible renewal (dateLapse in view/lapse.go), or for a late stop the stored proof or the term's start.
 
 const (
 	lapseInterval = 500 * time.Millisecond
@@ -220,7 +221,8 @@ func (c *Core) queueLapseNotes(notes []lapseNote) {
 	}
 }
 
-// supersededTerm is a reported term that nothing but the next grant has ended.
+// supersededTerm is a reported term that nothing but the next grant has ended. Its holder
+// can't report that it was killed, so its heartbeats date the end (rule Downtime).
 type supersededTerm struct {
 	holder    view.Holder
 	component string

@@ -33,8 +33,8 @@ func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 	return f.applyReportedGrant(d)
 }
 
-// applyGrantAsItArrives handles the grants of journald and its observers, which know the view.
-// The lock's revision is remembered even if the grant is rejected.
+// applyGrantAsItArrives handles the grants of journald and its observers, which know the view, and
+// under old rules all grants. Even a rejected one tells the lock's revision.
 func (f *recordApplier) applyGrantAsItArrives(d *journal.Grant, observed bool) judgement {
 	c := f.component
 	if !c.Evidence.hasFallen() || c.endedSession(d.Session) == nil { // else it may be one of the old revisions
@@ -64,7 +64,7 @@ func (f *recordApplier) originOf(d *journal.Grant, observed bool) termOrigin {
 	c := f.component
 	follows := c.Term != nil && (d.Follows == c.Term.Session || d.Follows == journal.AnySession)
 	if f.group.has(feature.Follows) && (follows || (c.FromObserver() && !observed)) { // or the observer lags
-		return originGuardedTarget
+		return originVouched
 	}
 	return originGrant
 }
@@ -148,7 +148,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 // it tells about others, and its holder may report again.
 func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgement {
 	c := f.component
-	n.Insists = r.insists
+	n.PersistsSince = r.persistsSince
 	if r.refusal != "" {
 		result := f.rejectSession(d, r.refusal)
 		if r.isGuess {

@@ -76,7 +76,8 @@ func (g *Group) HasStandby(c *Component, live Liveness) bool {
 }
 
 // dateLapse tells how well the latest possible renewal of the open term dates its end.
-// A takeover counts as a renewal of all leases, so the real one may be much older.
+// A takeover counts as a renewal of all leases, so the real one may be much older. proven
+// is zero unless it is the better date, and end is set if neither is known to be right.
 func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
 	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
 	switch {

@@ -437,7 +437,7 @@ func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, isOpenSession b
 	}
 
 	if !isOpenSession {
-		f.supersedeTerm(d.Holder, originGuardedTarget)
+		f.supersedeTerm(d.Holder, originVouched)
 		f.openTerm(d.Holder, e.Session)
 		f.cancelPushesOfErasedEntries()
 	}

@@ -27,6 +27,7 @@ type contest struct {
 	sender    *Candidate // nil if the group does not know it
 	// isSameHolding is set if the claim is the open term under other names (rule OneHolding).
 	isSameHolding bool
+	higherHeard   timestamp // for an older claim, see higherRevisionHeard
 }
 
 // claimOrder is what revisions and predecessors prove about a claim.
@@ -80,10 +81,10 @@ func grounds() [9]ground {
 
 // ruling is the outcome of a contest.
 type ruling struct {
-	refusal   string    // empty if the claim wins
-	isGuess   bool      // neither revisions nor predecessors prove it
-	hasFallen bool      // it wins despite a lower revision, so the lock's store was rebuilt or restored
-	insists   timestamp // the new value of claim.Insists
+	refusal       string    // empty if the claim wins
+	isGuess       bool      // neither revisions nor predecessors prove it
+	hasFallen     bool      // it wins despite a lower revision, so the lock's store was rebuilt or restored
+	persistsSince timestamp // the new value of claim.PersistsSince
 }
 
 func rule(k contest) ruling {
@@ -92,8 +93,8 @@ func rule(k contest) ruling {
 		return ruling{}
 	}
 	if order == olderClaim {
-		k.newest.Heard = k.higherRevisionHeard()
-		n.Insists = k.insistsSince()
+		k.higherHeard = k.higherRevisionHeard()
+		n.PersistsSince = k.persistsSince()
 	}
 	for _, g := range grounds() {
 		if g.overrules == order && g.holds(k, g.wait) {
@@ -104,11 +105,11 @@ func rule(k contest) ruling {
 	if order == olderClaim {
 		why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
 			"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
-		return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard, insists: n.Insists}
+		return ruling{refusal: why, isGuess: n.PersistsSince != 0 && n.PersistsSince < n.Heard, persistsSince: n.PersistsSince}
 	}
 	why := fmt.Sprintf("it is dated %s, before the last report of session %s; if %s still leads, it must report again",
 		formatTime(n.reportedAt()), k.newest.Session, n.Candidate)
-	return ruling{refusal: why, isGuess: true, insists: n.Insists}
+	return ruling{refusal: why, isGuess: true, persistsSince: n.PersistsSince}
 }
 
 func isLaterReport(k contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
@@ -137,6 +138,7 @@ func hasKnownSlowClock(k contest, wait time.Duration) bool {
 }
 
 // isFromOlderClient holds for a client that would not see a refusal, and so never report again.
+// Its join has neither a principal nor a version of the rules.
 func isFromOlderClient(k contest, _ time.Duration) bool {
 	return k.mayCountAtArrival() && k.sender.mayFoldReleasedRules()
 }
@@ -153,18 +155,18 @@ func newHolderPersists(k contest, wait time.Duration) bool {
 }
 
 func holderPersists(k contest, wait time.Duration) bool {
-	return k.claim.Insists != 0 && time.Duration(k.claim.Heard-k.claim.Insists) >= wait
+	return k.claim.PersistsSince != 0 && time.Duration(k.claim.Heard-k.claim.PersistsSince) >= wait
 }
 
 // revisionsRiseAnew holds for the third of rising revisions that are all reported after the
 // higher one. Short terms show a fall this way, since none lasts until its second report.
 func revisionsRiseAnew(k contest, wait time.Duration) bool {
 	e, third := k.component.Evidence, &k.claim
-	counts := func(n *claim) bool { return n.Insists > k.newest.Heard && !n.HadTerm && !n.isFromFuture() }
+	counts := func(n *claim) bool { return n.PersistsSince > k.higherHeard && !n.HadTerm && !n.isFromFuture() }
 	precedes := func(n, next *claim) bool { return counts(n) && next.hasHigherRevision(n) && n.Stated < next.Stated }
 	second := e.find(func(n *claim) bool { return precedes(n, third) })
 	return counts(third) && second != nil && e.find(func(first *claim) bool {
-		return precedes(first, second) && time.Duration(third.Heard-first.Insists) >= wait
+		return precedes(first, second) && time.Duration(third.Heard-first.PersistsSince) >= wait
 	}) != nil
 }
 
@@ -177,16 +179,16 @@ func (k *contest) higherRevisionHeard() timestamp {
 	return k.newest.Heard
 }
 
-// insistsSince returns the arrival of the holder's first report that was made after the last one with a higher
+// persistsSince returns the arrival of the holder's first report that was made after the last one with a higher
 // revision, or 0. A former leader with a right clock has made none, however late its reports arrive.
-func (k *contest) insistsSince() timestamp {
+func (k *contest) persistsSince() timestamp {
 	switch n := &k.claim; {
-	case n.Stated <= k.newest.Heard && !k.isMisdated():
+	case n.Stated <= k.higherHeard && !k.isMisdated():
 		return 0
-	case n.Insists <= k.newest.Heard:
+	case n.PersistsSince <= k.higherHeard:
 		return n.Heard
 	default:
-		return n.Insists
+		return n.PersistsSince
 	}
 }
 

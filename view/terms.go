@@ -114,10 +114,10 @@ const (
 	// first, so two candidates may be leading at once.
 	originGrant termOrigin = iota
 
-	// originGuardedTarget is a change of leaders that another system vouches for,
+	// originVouched is a change of leaders that another system vouches for,
 	// in a target that it writes, in its lock or in a grant that names the old
 	// session. The terms do not overlap.
-	originGuardedTarget
+	originVouched
 
 	// originGuess is a grant that nothing but its time or its arrival puts after the old term.
 	originGuess
@@ -148,7 +148,7 @@ func (f *recordApplier) supersedeTerm(successor string, origin termOrigin) {
 		}
 		h.Stopping = keepNewest(append(h.Stopping, former), maxShortListLength)
 	}
-	if old.Candidate == successor || origin == originGuardedTarget {
+	if old.Candidate == successor || origin == originVouched {
 		return
 	}
 
@@ -214,7 +214,7 @@ func (k *Candidate) holdDownAfterYield(t *Term, sequence uint64, now time.Time) 
 func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	c := f.component
 	if c.Term == nil || c.Term.Session != d.Session {
-		return f.rejectLateConfirm(d)
+		return f.applyConfirmOfOtherSession(d)
 	}
 
 	t := c.Term
@@ -261,8 +261,8 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	return f.appliedResult()
 }
 
-// rejectLateConfirm rejects a confirmation for a session that is not open.
-func (f *recordApplier) rejectLateConfirm(d *journal.Confirm) judgement {
+// applyConfirmOfOtherSession keeps a confirmation that is early, and rejects one that is late.
+func (f *recordApplier) applyConfirmOfOtherSession(d *journal.Confirm) judgement {
 	s := f.component.endedSession(d.Session)
 	isKept := f.keepEarlyConfirm(d)
 	if s == nil && isKept {

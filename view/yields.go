@@ -19,6 +19,7 @@ import (
 // last two need a fit successor and are rate limited, so that a fault that all
 // candidates share doesn't pass leadership around forever. If a yield for health
 // is blocked, the decision is a hold instead: the leader stays, and an alert is raised.
+// Rule UnfitGrant has an exception from the limit, and rule Balance yields in balance.go.
 func (d *decider) decideYield() {
 	t := d.component.Term
 	if t == nil {
@@ -344,7 +345,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 	}
 
 	// The yield carries out the pending transfer only if it cites it as a
-	// cause. Otherwise it was decided because of the leader's health.
+	// cause.
 	h := c.mutableHandover()
 	order := h.Transfer
 	if t.Yield != nil && !slices.Contains(d.Cause, order.Sequence) {

@@ -71,8 +71,8 @@ func (n *notification) explain(a *why.Answer) {
 	}
 	a.Points = slices.DeleteFunc(a.Points, func(p why.Point) bool {
 		switch {
-		case p.About == "previous" && a.Cause != nil && a.Cause.Name == "failed" && strings.HasSuffix(n.Reason, a.Cause.Says): // it would repeat it
-			return true
+		case p.About == "previous" && a.Cause != nil && a.Cause.Name == "failed" && strings.HasSuffix(n.Reason, a.Cause.Says):
+			return true // it would repeat the headline
 		case n.Alert == noLeader && p.About == "leader":
 			return len(p.Records) == 0 // it only says that nobody leads
 		case n.Alert == noLeader && p.About == "downtime":
