@@ -85,17 +85,18 @@ type pendingElection struct {
 	firstAt time.Time // of the first push by any member
 	blindAt time.Time // of the next push by the clock
 	retryAt time.Time // of the next push, if the group stays at rest
-	busyAt  time.Time // when it was last seen not to be at rest, before the first push
+
+	rests   int  // looks that have found it at rest, before the first push
+	wasBusy bool // one has not
 }
 
 // hasten makes the first push due if there is neither a leader to depose, nor a
-// vote to disturb.
+// vote to disturb. It counts looks, since a slow disk stretches the time between them.
 func (p *pendingElection) hasten(now time.Time, term uint64, isIdle, isAgreed bool) {
-	if term != p.term || !isIdle {
-		p.busyAt = now
+	if p.wasBusy = p.wasBusy || term != p.term || !isIdle; p.wasBusy {
+		return
 	}
-	p.term = term
-	if isAgreed && now.Sub(p.busyAt) >= restDelay {
+	if p.rests++; isAgreed && p.rests >= int(restDelay/pingInterval) {
 		p.firstAt, p.blindAt = now, now
 	}
 }
@@ -177,9 +178,9 @@ func (e *elections) push(ctx context.Context, name string, g natsserver.Group) p
 		if g.Leader != "" || g.Term == 0 {
 			first = time.Now().Add(suspectedDelay)
 		}
-		return pendingElection{firstAt: first, blindAt: first, retryAt: first, busyAt: time.Now(), term: g.Term}
+		return pendingElection{firstAt: first, blindAt: first, retryAt: first, term: g.Term}
 	}
-	if g.Leader == "" && time.Now().Before(p.firstAt) {
+	if g.Leader == "" && !p.wasBusy && time.Now().Before(p.firstAt) {
 		isIdle := e.isIdle(ctx, name, g)
 		p.hasten(time.Now(), g.Term, isIdle, e.peers.agreeOnNoLeader(name, g))
 	}

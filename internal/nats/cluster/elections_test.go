@@ -49,8 +49,8 @@ func TestSlowVoteIsNotStartedOver(t *testing.T) {
 func TestOnlyAGroupAtRestWithoutALeaderIsPushedEarly(t *testing.T) {
 	firstPush := func(state func(step int) (term uint64, isIdle, isAgreed bool)) time.Duration {
 		start := time.Unix(0, 0)
-		p := pendingElection{busyAt: start, blindAt: start.Add(leaderlessDelay)}
-		for step, now := 0, start; now.Before(p.blindAt); step, now = step+1, now.Add(pingInterval) {
+		p := pendingElection{blindAt: start.Add(leaderlessDelay)}
+		for step, now := 0, start.Add(pingInterval); now.Before(p.blindAt); step, now = step+1, now.Add(pingInterval) {
 			term, isIdle, isAgreed := state(step)
 			p.hasten(now, term, isIdle, isAgreed)
 		}
@@ -58,7 +58,7 @@ func TestOnlyAGroupAtRestWithoutALeaderIsPushedEarly(t *testing.T) {
 	}
 	require.Equal(t, restDelay, firstPush(func(int) (uint64, bool, bool) { return 0, true, true }))
 	require.Equal(t, leaderlessDelay, firstPush(func(int) (uint64, bool, bool) { return 0, true, false }), "one hears a leader")
-	require.Equal(t, leaderlessDelay, firstPush(func(s int) (uint64, bool, bool) { return 0, s%2 == 0, true }), "slow disks")
+	require.Equal(t, leaderlessDelay, firstPush(func(s int) (uint64, bool, bool) { return 0, s > 0, true }), "slow disks")
 	require.Equal(t, leaderlessDelay, firstPush(func(s int) (uint64, bool, bool) { return uint64(s), true, true }), "others campaign")
 }
 

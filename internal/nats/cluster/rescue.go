@@ -114,7 +114,7 @@ func (r *rescue) step(ctx context.Context) error {
 		s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
 		// Without a leader and without voters there is no progress to wait for. But a
 		// second removal could hit the successor.
-		isHopeless := lacksVoters && r.peers.agreeOnNoLeader(name, g) &&
+		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g) &&
 			time.Since(s.since) >= restDelay && time.Since(r.groups[bucket].removedAt) >= stuckFor
 		isDue := isHopeless || s.isDue(time.Now(), lacksVoters || absent > 0)
 		if !isDue || !r.peers.answered(meta.Leader, suspectedAfter) {
