@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -83,4 +84,10 @@ func TestLockDelayEnd(t *testing.T) {
 	} {
 		require.Zero(t, end(withLockDelay+lines), lines)
 	}
+}
+
+func TestReturnedGrantsAreNoFlapping(t *testing.T) {
+	const start, outage = "policy managed; join a; decide; confirm", "; release lost; decide; release lost; join a; decide; confirm"
+	require.Empty(t, playScript(t, start+strings.Repeat(outage, 4)+"; decide").web().Alerts)
+	require.Len(t, playScript(t, start+strings.Repeat(outage, 5)+"; decide").web().Alerts, 1)
 }

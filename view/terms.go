@@ -88,6 +88,9 @@ func (f *recordApplier) recordTermStart() {
 	c := f.component
 	wasFlapping := c.isFlapping(f.group, f.view.time)
 	limit := timestampsToKeep(f.group.Policy.Flapping + 1)
+	if f.group.replacesUnusedGrant(c) {
+		c.Terms = c.Terms[:max(len(c.Terms)-1, 0)]
+	}
 	if len(c.Terms) == 2 { // a component with a third term gets more
 		c.Terms = slices.Grow(c.Terms, 6)
 	}
@@ -96,6 +99,16 @@ func (f *recordApplier) recordTermStart() {
 		f.addAnomaly(&c.Anomalies, "flapping", fmt.Sprintf("more than %d terms within %s",
 			f.group.Policy.Flapping, f.group.Policy.Health.Window))
 	}
+}
+
+// replacesUnusedGrant reports whether the new holder never began its previous term. A leader
+// that resumes after an outage of journald must return a grant that comes before its next join.
+func (g *Group) replacesUnusedGrant(c *Component) bool {
+	if g.Policy.Election != policy.Managed || !g.has(feature.SteadyLeaders) {
+		return false
+	}
+	last := c.LastEndedTerm()
+	return last != nil && last.Confirmed == 0 && last.Candidate == c.Term.Candidate
 }
 
 // isFlapping reports whether more terms have started within the policy's window

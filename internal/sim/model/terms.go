@@ -73,6 +73,10 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	c.term = t
 	c.sessions[d.Session] = t
 	t.grantedWhileUnfit = k.lastHealthRunFailed() && len(m.successors(c, nil)) > 0
+	last := c.lastEndedTerm
+	if m.isManaged() && last != nil && last.confirmSequence == 0 && last.Candidate == d.Candidate {
+		c.termStarts = c.termStarts[:len(c.termStarts)-1]
+	}
 	c.termStarts = append(c.termStarts, m.now)
 	if kept := c.keptConfirms[[2]string{d.Session, d.Candidate}]; kept != nil && d.Decision == nil {
 		m.confirm(c, kept)
