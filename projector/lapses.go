@@ -227,6 +227,8 @@ type supersededTerm struct {
 	holder    view.Holder
 	component string
 	epoch     uint64
+	began     time.Time
+	lease     time.Duration
 	until     time.Time // the next grant, by the log's clock
 	dueAt     time.Time // two heartbeats later, by this instance's clock
 }
@@ -247,7 +249,8 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 	}
 	return &supersededTerm{
 		holder:    view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation},
-		component: component.Name, epoch: t.Epoch, until: r.Time, dueAt: a.at.Add(2 * time.Duration(g.Policy.Lease.RenewEvery)),
+		component: component.Name, epoch: t.Epoch, began: t.Since, lease: time.Duration(g.Policy.Lease.Duration),
+		until: r.Time, dueAt: a.at.Add(2 * time.Duration(g.Policy.Lease.RenewEvery)),
 	}
 }
 
@@ -262,11 +265,10 @@ func (l *lapseTracker) awaitSilence(t *supersededTerm) {
 func (l *lapseTracker) lapsesOfKilled(work *Work) (notes []lapseNote) {
 	for ; len(l.superseded) > 0 && l.isDue(l.superseded[0].dueAt, work); l.superseded = l.superseded[1:] {
 		t := &l.superseded[0]
-		proof := l.proofOf(t.holder)
-		if proof.until.IsZero() || !l.clock.toLog(proof.heardAt).Before(t.until) {
+		c, since := l.view.Component(t.holder.Group, t.component), l.silentSince(t).UTC()
+		if since.IsZero() {
 			continue
 		}
-		c, since := l.view.Component(t.holder.Group, t.component), l.clock.toLog(proof.until).UTC()
 		if c == nil || (c.Handover != nil && c.Handover.ObservedLock != nil) {
 			continue // an observer knows the end better
 		}
@@ -277,4 +279,22 @@ func (l *lapseTracker) lapsesOfKilled(work *Work) (notes []lapseNote) {
 		}
 	}
 	return notes
+}
+
+// silentSince returns the last sign of a superseded holder, or zero unless that was before the next grant.
+func (l *lapseTracker) silentSince(t *supersededTerm) time.Time {
+	proof := l.proofOf(t.holder)
+	heardAt := l.clock.toLog(proof.heardAt)
+	if proof.heardAt.IsZero() || !heardAt.Before(t.until) {
+		return time.Time{}
+	}
+	var proven time.Time
+	if !proof.until.IsZero() {
+		proven = l.clock.toLog(proof.until)
+	}
+	// A short term has no proof of its own, but a long silence shows all the same that it was over.
+	if last := laterTime(heardAt, t.began); proven.Before(t.began) && t.until.Sub(last) > t.lease {
+		return last
+	}
+	return proven
 }
