@@ -19,9 +19,9 @@ var errHung = errors.New("this journald does not answer, while another one does"
 
 // unlessHung returns a context that ends if a server hangs. The first probe is
 // made when the timer fires, so data from the server should reset it.
-func (c *httpClient) unlessHung(parent context.Context, index int) (_ context.Context, overdue *time.Timer, stop func()) {
+func (c *httpClient) unlessHung(parent context.Context, index int) (context.Context, *time.Timer, func()) {
 	ctx, cancel := context.WithCancelCause(parent)
-	overdue = time.NewTimer(overdueAfter)
+	overdue := time.NewTimer(overdueAfter)
 	if len(c.servers) > 1 {
 		go func() {
 			for {

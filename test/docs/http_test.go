@@ -89,7 +89,7 @@ func (p parameter) row() string {
 	if p.In == "path" && (p.Description == "" || p.Description == "Percent-encoded name.") {
 		return ""
 	}
-	return fmt.Sprintf("| `%s` | %s | %s |\n", p.Name, p.In, p.Description)
+	return fmt.Sprintf("| %#q | %s | %s |\n", p.Name, p.In, p.Description)
 }
 
 func (p routePage) isCommon(param parameter) bool { return param.In == "query" && p.uses[param] > 3 }

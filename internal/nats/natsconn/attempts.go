@@ -33,15 +33,19 @@ func NewAttempts(conn *nats.Conn, stream string) *Attempts {
 		return nil
 	}
 	a := &Attempts{}
-	a.reign, a.end = context.WithCancel(context.Background())
+	a.beginReign()
 	// It fails only on a closed connection, and then so does each request.
 	_, _ = conn.Subscribe("$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED."+stream, func(*nats.Msg) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		time.AfterFunc(answerGrace, a.end)
-		a.reign, a.end = context.WithCancel(context.Background())
+		a.beginReign()
 	})
 	return a
+}
+
+func (a *Attempts) beginReign() {
+	a.reign, a.end = context.WithCancel(context.Background()) //nolint:forbidigo // only a signal, which belongs to no caller
 }
 
 func isMember(conn *nats.Conn) bool {

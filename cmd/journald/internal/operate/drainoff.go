@@ -16,8 +16,11 @@ import (
 // releaseAll ends the terms of a host that is off, with the operator as their witness (ADR 36).
 func (d *drainCommand) releaseAll(ctx context.Context, g *api.GroupRow) error {
 	signer, err := cli.LoadAuthor(ctx, d.Remote)
+	if err != nil {
+		return err
+	}
 	var id api.Identity
-	if err = cmp.Or(err, d.Get(ctx, "/v1/identity", &id)); err != nil {
+	if err := d.Get(ctx, "/v1/identity", &id); err != nil {
 		return err
 	}
 	actor := cmp.Or(id.Name, d.actor, d.CurrentUser())

@@ -48,7 +48,7 @@ func removeMember(ctx context.Context, r *cli.Remote, name string) error {
 
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	response, err := r.Do(ctx, http.MethodDelete, "/v1/members/"+url.PathEscape(name), "", nil)
+	response, err := r.Do(ctx, http.MethodDelete, "/v1/members/"+url.PathEscape(name), "", nil) //nolint:bodyclose // Decode closes it
 	if p, ok := errors.AsType[*cli.Problem](err); ok && p.Type == api.ProblemPrefix+"no-member" {
 		return cli.UsageError(err)
 	}

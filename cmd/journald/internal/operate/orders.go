@@ -415,7 +415,7 @@ func (o *operatorCommand) untilHint() string {
 func (o *operatorCommand) post(ctx context.Context, path string, body []byte, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout+o.stopTime+cli.ResponseGrace)
 	defer cancel()
-	response, err := o.Do(ctx, http.MethodPost, path, "application/json", body)
+	response, err := o.Do(ctx, http.MethodPost, path, "application/json", body) //nolint:bodyclose // Decode closes it
 	if err != nil {
 		return err
 	}
