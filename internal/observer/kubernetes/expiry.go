@@ -35,6 +35,7 @@ func (t *lockTracker) reportExpired(ctx context.Context) {
 		t.mu.Lock()
 		unchanged := revisionOf(o) == revision && l.revision == revision && t.locks[l.id] == l
 		if unchanged {
+			l.seenLapsedAt = time.Now()
 			t.expire(l, liveEvent)
 		}
 		t.mu.Unlock()

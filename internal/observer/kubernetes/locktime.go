@@ -234,6 +234,9 @@ func (l *lock) learnSkew(isSameHolder bool, d delivery) {
 func (l *lock) acquiredAt(next *lockrecord.Record, written time.Time, d delivery) time.Time {
 	sameTerm := isSameTerm(&l.record, next)
 	switch {
+	case l.lapsed && d.mode == liveEvent && l.seenLapsedAt.After(written):
+		// The write has waited in a stalled store. The limit is for a read whose answer was delayed instead.
+		return clampTime(l.seenLapsedAt, written, written.Add(verifyWithin))
 	case next.Holder == "", (d.mode == liveEvent || !d.stamp.IsZero()) && (!sameTerm || !l.maybeExpired):
 		// This write acquired or released the lock, so its time is the answer.
 		return written

@@ -18,3 +18,11 @@ func TestReleaseAtTheHoldersPaceIsNotLate(t *testing.T) {
 	require.Zero(t, l.renewalBeforeLateRelease(&lockrecord.Record{}, l.renewedAt.Add(2*time.Second)))
 	require.Equal(t, l.renewedAt, l.renewalBeforeLateRelease(&lockrecord.Record{}, l.renewedAt.Add(3*time.Second)))
 }
+
+func TestNoTermBeginsWhileItsLockIsSeenLapsed(t *testing.T) {
+	written, next := time.Now(), &lockrecord.Record{Holder: "a"}
+	for seen, want := range map[time.Duration]time.Duration{-time.Second: 0, time.Second: time.Second, time.Minute: verifyWithin} {
+		l := &lock{record: *next, lapsed: true, seenLapsedAt: written.Add(seen)}
+		require.Equal(t, want, l.acquiredAt(next, written, delivery{mode: liveEvent}).Sub(written))
+	}
+}
