@@ -102,9 +102,12 @@ test-faults: testenv build elector releases ## run the tests with long outages, 
 elector:
 	@CGO_ENABLED=0 go build -buildvcs=false -ldflags=-s -tags servers -o bin/elector ./internal/testenv/cmd/elector
 
-# make chaos runs the most telling scenarios of test/chaos. CHAOS=full runs all of them with
+# make chaos runs the most telling scenarios of test/chaos. CHAOS=wide runs most of them, CHAOS=full all with
 # the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
 ifeq ($(CHAOS),)
+CHAOS_RUN ?= Loss/identities|FullDisks|SharedOutage|Majority/two|RollingRestart/identities|Upgrade/open|Truth/(install|cluster)|Witnesses
+endif
+ifeq ($(filter-out wide,$(CHAOS)),)
 CHAOS_RUN ?= Loss|Mix|FullDisks|SharedOutage|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities|Witnesses
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
@@ -116,7 +119,7 @@ CHAOS_CARELESS ?= 0
 else ifeq ($(CHAOS),etcd)
 CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
-$(error CHAOS is full, etcd or empty)
+$(error CHAOS is wide, full, etcd or empty)
 endif
 CHAOS_RUN ?= Loss|Mix|FullDisks|SharedOutage|Rollback|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet|Witnesses
 CHAOS_LOSSES ?= 50
