@@ -45,7 +45,7 @@ const (
 	group = `groups: [{name: GROUP, targets: [{name: shown, kind: k8s/lease, namespace: GROUP, object: shown, components: [leases/web]}], `
 	times = `flapping: 100, leaderlessAfter: 10m, confirmWithin: 10m, lease: {renewEvery: 500ms}`
 
-	external         = group + `policy: {` + times + `}}]`
+	external         = group + `policy: {election: external, ` + times + `}}]`
 	impatient        = group + `policy: {health: {period: 1s, staleAfter: 6s}, ` + times + `}}]`
 	managed          = group + `policy: {election: managed, ` + times + `}}]`
 	managedByDefault = `defaults: {policy: {election: managed, onRevoke: clear, ` + times + `}}`
