@@ -253,6 +253,7 @@ func TestLockStories(t *testing.T) {
 			reportFor(lockStaleAfter+5*time.Second, twin, s.b)
 			s.shows("a:1 LeaderSilent")
 			twin.wins(11).ask()
+			reportFor(15*time.Second, s.b, twin) // journald dates the end of the dead one
 			s.addsNoRecords(func() { reportFor(20*time.Second, s.a, s.b, twin, s.process("a", "0").wins(9)) })
 			s.a.resign()
 			s.shows("a:2")
