@@ -35,8 +35,8 @@ type claim struct {
 	// with each delivery, so only its id shows that it is repeated.
 	Events eventHashes `json:"events"`
 
-	// PersistsSince is the time since which the holder reports against a higher revision.
-	PersistsSince timestamp `json:"insists,omitzero"`
+	// Insists is the time since which the holder persists, or reports against a higher revision.
+	Insists timestamp `json:"insists,omitzero"`
 	// HadTerm is set if the holding was accepted once, also under another session.
 	HadTerm bool `json:"hadTerm,omitzero"`
 	// IsOver is set once the session was revoked, released or followed. Without that
@@ -79,7 +79,7 @@ func (f *recordApplier) statedTime() timestamp {
 
 // continues adds what the earlier reports of the same holding have said.
 func (n *claim) continues(earlier *claim) {
-	n.PersistsSince, n.HadTerm = earlier.PersistsSince, earlier.HadTerm
+	n.Insists, n.HadTerm = earlier.Insists, earlier.HadTerm
 	if n.Session == earlier.Session {
 		n.Lock, n.Follows = cmp.Or(n.Lock, earlier.Lock), cmp.Or(n.Follows, earlier.Follows)
 		copy(n.Events[1:], earlier.Events[:])

@@ -185,7 +185,7 @@ func (w dateWalk) evidence(e *evidence) {
 	walkAll(w.in("Confirms"), e.Confirms, func(w dateWalk, k *keptConfirm) { w.in("At").stamp(&k.At) })
 	walkAll(w.in("Claims"), e.Claims, func(w dateWalk, k *claim) {
 		w.in("Heard").stamp(&k.Heard)
-		w.in("Insists").stamp(&k.PersistsSince)
+		w.in("Insists").stamp(&k.Insists)
 	})
 }
 

@@ -46,7 +46,7 @@ func fillDates(key string, v reflect.Value, dates map[string]int64) {
 	case kind == reflect.Struct && v.Type().PkgPath() == reflect.TypeFor[View]().PkgPath(): // others are parts of events
 		for field, value := range v.Fields() {
 			if field.IsExported() && field.Tag.Get("clock") != "-" {
-				fillDates(key+"."+strings.Replace(field.Name, "PersistsSince", "Insists", 1), value, dates) // its stored key
+				fillDates(key+"."+field.Name, value, dates)
 			}
 		}
 	}

@@ -148,7 +148,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 // it tells about others, and its holder may report again.
 func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgement {
 	c := f.component
-	n.PersistsSince = r.persistsSince
+	n.Insists = r.persistsSince
 	if r.refusal != "" {
 		result := f.rejectSession(d, r.refusal)
 		if r.isGuess {

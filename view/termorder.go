@@ -84,7 +84,7 @@ type ruling struct {
 	refusal       string    // empty if the claim wins
 	isGuess       bool      // neither revisions nor predecessors prove it
 	hasFallen     bool      // it wins despite a lower revision, so the lock's store was rebuilt or restored
-	persistsSince timestamp // the new value of claim.PersistsSince
+	persistsSince timestamp // the new value of claim.Insists
 }
 
 func rule(k contest) ruling {
@@ -94,7 +94,7 @@ func rule(k contest) ruling {
 	}
 	if order == olderClaim {
 		k.higherHeard = k.higherRevisionHeard()
-		n.PersistsSince = k.persistsSince()
+		n.Insists = k.persistsSince()
 	}
 	for _, g := range grounds() {
 		if g.overrules == order && g.holds(k, g.wait) {
@@ -105,11 +105,11 @@ func rule(k contest) ruling {
 	if order == olderClaim {
 		why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
 			"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
-		return ruling{refusal: why, isGuess: n.PersistsSince != 0 && n.PersistsSince < n.Heard, persistsSince: n.PersistsSince}
+		return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard, persistsSince: n.Insists}
 	}
 	why := fmt.Sprintf("it is dated %s, before the last report of session %s; if %s still leads, it must report again",
 		formatTime(n.reportedAt()), k.newest.Session, n.Candidate)
-	return ruling{refusal: why, isGuess: true, persistsSince: n.PersistsSince}
+	return ruling{refusal: why, isGuess: true, persistsSince: n.Insists}
 }
 
 func isLaterReport(k contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
@@ -155,18 +155,18 @@ func newHolderPersists(k contest, wait time.Duration) bool {
 }
 
 func holderPersists(k contest, wait time.Duration) bool {
-	return k.claim.PersistsSince != 0 && time.Duration(k.claim.Heard-k.claim.PersistsSince) >= wait
+	return k.claim.Insists != 0 && time.Duration(k.claim.Heard-k.claim.Insists) >= wait
 }
 
 // revisionsRiseAnew holds for the third of rising revisions that are all reported after the
 // higher one. Short terms show a fall this way, since none lasts until its second report.
 func revisionsRiseAnew(k contest, wait time.Duration) bool {
 	e, third := k.component.Evidence, &k.claim
-	counts := func(n *claim) bool { return n.PersistsSince > k.higherHeard && !n.HadTerm && !n.isFromFuture() }
+	counts := func(n *claim) bool { return n.Insists > k.higherHeard && !n.HadTerm && !n.isFromFuture() }
 	precedes := func(n, next *claim) bool { return counts(n) && next.hasHigherRevision(n) && n.Stated < next.Stated }
 	second := e.find(func(n *claim) bool { return precedes(n, third) })
 	return counts(third) && second != nil && e.find(func(first *claim) bool {
-		return precedes(first, second) && time.Duration(third.Heard-first.PersistsSince) >= wait
+		return precedes(first, second) && time.Duration(third.Heard-first.Insists) >= wait
 	}) != nil
 }
 
@@ -185,10 +185,10 @@ func (k *contest) persistsSince() timestamp {
 	switch n := &k.claim; {
 	case n.Stated <= k.higherHeard && !k.isMisdated():
 		return 0
-	case n.PersistsSince <= k.higherHeard:
+	case n.Insists <= k.higherHeard:
 		return n.Heard
 	default:
-		return n.PersistsSince
+		return n.Insists
 	}
 }
 
