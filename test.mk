@@ -45,7 +45,7 @@ test-all: test ### install what is missing, and run all that CI runs (Debian, as
 # Faults and chaos mostly wait. The linter and the compiler get the time that they leave.
 # Each platform of a release compiles all dependencies again, so only make test-release has all six.
 .PHONY: test-rest
-test-rest: export PLATFORMS = linux/$(shell go env GOARCH) windows/arm64
+test-rest: export PLATFORMS = linux/$(shell go env GOARCH)
 test-rest: testenv
 	@$(MAKE) --no-print-directory test-servers
 	@nice chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
