@@ -105,7 +105,7 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=wide runs most of them, CHAOS=full all with
 # the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss/identities|FullDisks|SharedOutage|Majority/two|RollingRestart/identities|Upgrade/open|Truth/(install|cluster)|Witnesses
+CHAOS_RUN ?= Loss/identities|FullDisks|SharedOutage|Majority/two-down|RollingRestart/identities|Upgrade/open|Truth/(install|cluster)|Witnesses
 endif
 ifeq ($(filter-out wide,$(CHAOS)),)
 CHAOS_RUN ?= Loss|Mix|FullDisks|SharedOutage|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities|Witnesses
