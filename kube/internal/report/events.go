@@ -93,7 +93,8 @@ func (m *member) join(ctx context.Context) error {
 	}
 	host, _ := os.Hostname() // without one, it is drained by its name
 	labels := object{"host": cmp.Or(m.config.Getenv("NODE_NAME"), host)}
-	answer, err := m.send(ctx, m.reporters[0].event("join", time.Now(), object{"components": components, "labels": labels, "heartbeats": true}))
+	joinData := object{"components": components, "labels": labels, "heartbeats": true}
+	answer, err := m.send(ctx, m.reporters[0].event("join", time.Now(), joinData))
 	m.known.joined = answer.Sequence
 	for _, r := range m.reporters {
 		r.known.joined = cmp.Or(r.known.joined, answer.Sequence)
