@@ -29,6 +29,16 @@ func loseOne(c *cluster) {
 	}
 }
 
+// TestCutLink parts two members, which both still reach the third.
+func TestCutLink(t *testing.T) {
+	withAndWithoutIdentities(t, setup{size: 3, callers: true}, func(j *journald) {
+		for i := range setting[int](t, "CHAOS_LOSSES") {
+			b := blow{"cut-link", roles[i%len(roles)], lossShows}
+			j.harmless(b.String(), j.inject(b))
+		}
+	})
+}
+
 func TestRollingRestart(t *testing.T) {
 	withAndWithoutIdentities(t, setup{size: 3, callers: true}, func(j *journald) { restartAll(j.cluster) })
 }
@@ -94,7 +104,7 @@ func TestMajority(t *testing.T) {
 func loseMajority(c *cluster, fault string) {
 	for i := range setting[int](c.t, "CHAOS_ROUNDS") {
 		b := blow{fault, roles[i%len(roles)], []int{30, lossShows, 2}[i%3]}
-		c.outage(b.String(), c.inject(b))
+		c.episode(b.String(), c.inject(b))
 	}
 }
 

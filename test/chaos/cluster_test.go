@@ -94,7 +94,8 @@ func (c *cluster) failf(format string, args ...any) {
 }
 
 // episode runs a fault, repairs all that it has left broken, and prints the
-// figures from its beginning to the recovery.
+// figures from its beginning to the recovery. No fault is one of a healthy leader,
+// so the same workers must lead afterwards.
 func (c *cluster) episode(name string, fault func()) (f figures) {
 	c.pause(c.upTo(3 * time.Second)) // to meet the renewals in any phase
 	c.log.Print(name)
@@ -103,6 +104,9 @@ func (c *cluster) episode(name string, fault func()) (f figures) {
 		f = c.meter.take()
 		c.total.add(f)
 		c.log.Printf("RESULT %s: %s", name, f)
+		if f.failovers > 0 {
+			c.missf("%s: %d leaders were replaced without a fault of their own", name, f.failovers)
+		}
 	}()
 
 	fault()
@@ -121,13 +125,6 @@ func (c *cluster) harmless(name string, fault func()) {
 	}
 	if f := c.episode(name, fault); f.lost > 0 {
 		c.missf("%s: %d healthy leaders lost their term", name, f.lost)
-	}
-}
-
-// outage is an episode that hits all workers alike, so the same ones must lead after it.
-func (c *cluster) outage(name string, fault func()) {
-	if f := c.episode(name, fault); f.failovers > 0 {
-		c.missf("%s: %d leaders were replaced without a fault of their own", name, f.failovers)
 	}
 }
 

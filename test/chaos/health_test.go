@@ -51,7 +51,7 @@ func TestSharedOutage(t *testing.T) {
 				j.harmless("a shared outage", func() { j.loseDatabase(4*checkPeriod, func() {}) })
 				continue
 			}
-			j.outage("a shared outage ends without journald", func() {
+			j.episode("a shared outage ends without journald", func() {
 				j.loseDatabase(4*checkPeriod, func() { j.down(syscall.SIGKILL, seconds(lossShows), j.members...) })
 			})
 		}

@@ -75,7 +75,7 @@ func (r *reign) isAlive(g natsserver.Group, p *peers) bool {
 	}
 	boot := p.bootAfter(g.Leader, r.seenAt)
 	r.boot = cmp.Or(r.boot, boot)
-	return g.Leader != "" && p.answered(g.Leader, suspectedAfter) && r.boot == boot
+	return g.Leader != "" && !p.suspects(g.Leader) && r.boot == boot
 }
 
 // pendingElection times the pushes of a group without a working leader.
@@ -153,7 +153,7 @@ func (e *elections) step(ctx context.Context) error {
 	pending, leaderless, reigns := map[string]pendingElection{}, map[string]natsserver.Group{}, map[string]reign{}
 	for name, g := range groups {
 		r := e.reigns[name]
-		if !r.isAlive(g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority {
+		if !r.isAlive(g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority && e.peers.bridge(g.Peers) == "" {
 			pending[name], leaderless[name] = e.push(ctx, name, g), g
 		}
 		reigns[name] = r
@@ -205,7 +205,7 @@ func (m *Member) isIdle(ctx context.Context, name string, g natsserver.Group) bo
 	if name == natsserver.MetaGroup {
 		account = natsserver.SystemAccount
 	}
-	awaited := slices.DeleteFunc(slices.Clone(g.Peers), func(id string) bool { return !m.peers.answered(id, suspectedAfter) })
+	awaited := slices.DeleteFunc(slices.Clone(g.Peers), m.peers.suspects)
 	return natsconn.AskRaft(ctx, m.system, account, name, func(s natsconn.RaftState) bool {
 		awaited = slices.DeleteFunc(awaited, func(id string) bool { return id == natsconn.PeerID(s.Server) })
 		return len(awaited) == 0

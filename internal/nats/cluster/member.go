@@ -8,6 +8,7 @@
 //     a single instance brings its journal along (growth.go).
 //   - The members notice the loss of one within seconds (peers.go), and elect
 //     new leaders at once (elections.go).
+//   - While a link is cut, a member that reaches all others leads (bridge.go).
 //   - Every stream gets its copies (streams.go), and those in memory work with
 //     any majority (rescue.go).
 //   - Full disks stop the records, and not the leases (room.go).
@@ -154,6 +155,7 @@ func (m *Member) Start(ctx context.Context) (err error) {
 	m.every(lifetime, pingInterval, m.peers.ping)
 	m.every(lifetime, roomInterval, (&room{Member: m}).step)
 	m.every(lifetime, pingInterval, (&elections{Member: m}).step)
+	m.every(lifetime, pingInterval, (&bridging{Member: m}).step)
 	m.every(lifetime, rescueInterval, (&rescue{Member: m, groups: map[string]bucketGroup{}}).step)
 
 	if err := m.join(ctx); err != nil {

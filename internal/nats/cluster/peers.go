@@ -58,6 +58,7 @@ type reply struct {
 	Importing bool             `json:"importing,omitempty"`
 	Boot      string           `json:"boot,omitempty"` // differs after each start
 	LacksRoom bool             `json:"lacksRoom,omitempty"`
+	Hears     []string         `json:"hears,omitempty"` // peer ids of those that answered its last ping
 
 	// Leaderless has the Raft groups in which the member would start an election.
 	Leaderless map[string]natsserver.LogEnd `json:"leaderless,omitempty"`
@@ -75,6 +76,7 @@ type answer struct {
 	ownPing   int
 	boot      string
 	lacksRoom bool
+	hears     []string
 }
 
 func newPeers(system *nats.Conn, own reply, members []string) (*peers, error) {
@@ -100,6 +102,12 @@ func newPeers(system *nats.Conn, own reply, members []string) (*peers, error) {
 
 func (p *peers) ping(context.Context) error {
 	p.mu.Lock()
+	p.ownReply.Hears = nil
+	for id, a := range p.answers {
+		if a.ping == p.pings {
+			p.ownReply.Hears = append(p.ownReply.Hears, id)
+		}
+	}
 	p.pings++
 	replyTo := p.inbox + strconv.Itoa(p.pings)
 	p.mu.Unlock()
@@ -142,7 +150,7 @@ func (p *peers) receive(m *nats.Msg) {
 		a.whileLeaderless, a.leaderless, a.terms = number, r.Leaderless, r.Terms
 	}
 	if r.Boot != "" && number >= a.ownPing {
-		a.ownPing, a.boot, a.lacksRoom = number, r.Boot, r.LacksRoom
+		a.ownPing, a.boot, a.lacksRoom, a.hears = number, r.Boot, r.LacksRoom, r.Hears
 	}
 	if r.Importing {
 		a.whileImporting = number
@@ -165,7 +173,19 @@ func (p *peers) answered(id string, last int) bool {
 	return ok && p.pings-a.ping <= last
 }
 
-func (p *peers) hears(id string) bool { return p.answered(id, awayAfter) }
+func (p *peers) hears(id string) bool    { return p.answered(id, awayAfter) }
+func (p *peers) suspects(id string) bool { return !p.answered(id, suspectedAfter) }
+
+// heardBy returns those whom a member has just said that it hears. A dead member
+// leaves these lists before anybody suspects it.
+func (p *peers) heardBy(id string) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a := p.answers[id]; p.pings-a.ownPing <= 1 {
+		return a.hears
+	}
+	return nil
+}
 
 // hearsAnother also counts a server that is no voting member yet.
 func (p *peers) hearsAnother() bool {

@@ -84,10 +84,11 @@ func (s *Server) Campaign(group string) {
 	}
 }
 
-// StepDown ends this server's leadership of a Raft group, if it has it.
-func (s *Server) StepDown(group string) {
+// StepDown ends this server's leadership of a Raft group, if it has it. It may name
+// one successor by its peer id.
+func (s *Server) StepDown(group string, successor ...string) {
 	if node := lookupRaftNode(s.server, group); node != nil {
-		_ = node.StepDown() // fails only if this server does not lead
+		_ = node.StepDown(successor...) // fails only if this server does not lead
 	}
 }
 
