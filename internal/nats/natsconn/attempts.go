@@ -27,9 +27,9 @@ type Attempts struct {
 }
 
 // NewAttempts listens for the elections of a stream until the connection is closed.
-// It returns nil unless the server is an embedded member: others may not allow it.
+// It returns nil without a cluster, and if the server may not allow that.
 func NewAttempts(conn *nats.Conn, stream string) *Attempts {
-	if !isMember(conn) {
+	if conn.ConnectedClusterName() == "" || (conn.AuthRequired() && !isMember(conn)) {
 		return nil
 	}
 	a := &Attempts{}
