@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -21,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -192,6 +194,35 @@ func TestLossOfMembers(t *testing.T) {
 	closeLog(t, logs[1])
 	_, err = logs[0].ConfirmedInfo(bounded(t, 3*time.Second))
 	require.Error(t, err)
+}
+
+func TestMemberHandsOverBeforeItStops(t *testing.T) {
+	t.Parallel()
+	logs := openAll(t, three(t)...)
+	groupsOf := func(l *stream.Log) map[string]natsserver.Group {
+		groups := memberOf(l).Groups(natsserver.JournalAccount)
+		maps.Copy(groups, memberOf(l).Groups(natsserver.SystemAccount))
+		return groups
+	}
+	leaving := natsconn.PeerID("a")
+	wait.For{Every: 100 * time.Millisecond}.Until(t, "a leads all groups", func() bool {
+		leadsAll := len(memberOf(logs[0]).Members()) == 3
+		for _, l := range logs {
+			for name, g := range groupsOf(l) {
+				if g.Leader != leaving {
+					leadsAll = false
+					memberOf(l).StepDown(name, leaving)
+				}
+			}
+		}
+		return leadsAll
+	})
+
+	closeLog(t, logs[0])
+	b, c := groupsOf(logs[1]), groupsOf(logs[2])
+	for name := range b {
+		require.True(t, b[name].Leader == natsconn.PeerID("b") || c[name].Leader == natsconn.PeerID("c"), "%s has no leader", name)
+	}
 }
 
 // deaf leaves its first question unanswered.

@@ -84,8 +84,12 @@ func (s *stuckGroup) advance(now time.Time, g natsserver.Group, looksStuck bool)
 }
 
 // isDue reports whether the bucket should be replaced now. It is urgent unless
-// the other copies are known to serve.
-func (s *stuckGroup) isDue(now time.Time, isUrgent bool) bool {
+// the other copies are known to serve. It is hopeless without a leader and without
+// voters, and then there is no progress to wait for.
+func (s *stuckGroup) isDue(now time.Time, isUrgent, isHopeless bool) bool {
+	if isHopeless && now.Sub(s.since) >= restDelay {
+		return true
+	}
 	return s.isSure && (isUrgent || now.Sub(s.termSince) >= servedFor)
 }
 
@@ -112,12 +116,10 @@ func (r *rescue) step(ctx context.Context) error {
 
 		s, lacksVoters := before[name], r.lacksVoters(ctx, name, g, absent)
 		s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
-		// Without a leader and without voters there is no progress to wait for. But a
-		// second removal could hit the successor.
-		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g) &&
-			time.Since(s.since) >= restDelay && time.Since(r.groups[bucket].removedAt) >= stuckFor
-		isDue := isHopeless || s.isDue(time.Now(), lacksVoters || absent > 0)
-		if !isDue || !r.peers.answered(meta.Leader, suspectedAfter) {
+		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g)
+		isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
+		isDue := !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
+		if !isDue || r.peers.suspects(meta.Leader) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
@@ -139,7 +141,7 @@ func (r *rescue) isNew(bucket, group string) bool {
 
 // isBehind reports whether this member's copy lags behind a leader that answers.
 func (r *rescue) isBehind(g natsserver.Group) bool {
-	return g.IsBehind && g.Leader != natsconn.PeerID(r.name) && r.peers.answered(g.Leader, suspectedAfter)
+	return g.IsBehind && g.Leader != natsconn.PeerID(r.name) && !r.peers.suspects(g.Leader)
 }
 
 // lacksVoters reports whether too few of the servers that are present have a copy

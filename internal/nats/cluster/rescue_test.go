@@ -13,8 +13,8 @@ import (
 
 // bucketState is what a member sees of a bucket in one step.
 type bucketState struct {
-	group                    natsserver.Group
-	looksStuck, isMemberAway bool
+	group                                natsserver.Group
+	looksStuck, isMemberAway, isHopeless bool
 }
 
 func TestWhenAStuckBucketIsReplaced(t *testing.T) {
@@ -25,6 +25,11 @@ func TestWhenAStuckBucketIsReplaced(t *testing.T) {
 	}{
 		"a member is away": {
 			func(float64) bucketState { return bucketState{looksStuck: true, isMemberAway: true} }, 2,
+		},
+		"those that are present have no leader, and too few votes": {
+			func(s float64) bucketState {
+				return bucketState{looksStuck: s >= 1, isMemberAway: true, isHopeless: s >= 1}
+			}, 1.5,
 		},
 		"all are present, so the holders renew first": {
 			func(float64) bucketState { return bucketState{looksStuck: true} }, 5,
@@ -56,7 +61,7 @@ func TestWhenAStuckBucketIsReplaced(t *testing.T) {
 		for elapsed := time.Duration(0); elapsed < time.Minute && replacedAt == never; elapsed += rescueInterval {
 			now, state := time.Unix(0, 0).Add(elapsed), c.state(elapsed.Seconds())
 			s.advance(now, state.group, state.looksStuck)
-			if s.isDue(now, state.isMemberAway) {
+			if s.isDue(now, state.isMemberAway, state.isHopeless) {
 				replacedAt = elapsed.Seconds()
 			}
 		}
