@@ -15,14 +15,14 @@ import (
 	"sync/atomic"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-// line connects one replica to journald. It keeps a copy of each report, to deliver it late.
+// line connects one client to journald, and adds its token. It keeps a copy of each
+// report, to deliver it late.
 type line struct {
 	*httptest.Server
-	scene *scene
+	scene   *scene
+	forward http.Handler
 
 	isCut, dropsGrants, hasHadGrant atomic.Bool
 	requests                        atomic.Int64
@@ -36,14 +36,17 @@ type report struct {
 	body []byte
 }
 
-func newLine(s *scene) *line {
-	upstream, err := url.Parse(s.url)
-	require.NoError(s.t, err)
-	l, forward := &line{scene: s}, httputil.NewSingleHostReverseProxy(upstream)
-	forward.ErrorLog, forward.Transport = log.New(io.Discard, "", 0), &http.Transport{}
+func newLine(s *scene, name string) *line {
+	l := &line{scene: s, forward: &httputil.ReverseProxy{
+		ErrorLog: log.New(io.Discard, "", 0), Transport: &http.Transport{},
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: "http", Host: s.address})
+			r.Out.Header.Set("Authorization", "Bearer "+s.tokens[name])
+		},
+	}}
 	l.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if l.passes(r) {
-			forward.ServeHTTP(w, r)
+			l.forward.ServeHTTP(w, r)
 		} else {
 			w.WriteHeader(http.StatusBadGateway)
 		}
@@ -83,7 +86,10 @@ func (l *line) deliverAgain() {
 	reports := slices.Clone(l.reports)
 	l.mu.Unlock()
 	for _, r := range reports {
-		_, err := journald.NewClient().Do(l.scene.t.Context(), http.MethodPost, l.scene.url+r.uri, r.body)
-		require.NoError(l.scene.t, err)
+		request := httptest.NewRequestWithContext(l.scene.t.Context(), http.MethodPost, r.uri, bytes.NewReader(r.body))
+		request.Header.Set("Content-Type", "application/json")
+		response := httptest.NewRecorder()
+		l.forward.ServeHTTP(response, request)
+		require.Less(l.scene.t, response.Code, http.StatusMultipleChoices, response.Body.String())
 	}
 }

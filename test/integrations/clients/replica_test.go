@@ -43,6 +43,7 @@ type replica struct {
 type clientKind struct {
 	name          string
 	start         func(*scene, *replica)
+	lock          func(*scene) (component string, l lock)
 	sendsNoGrants bool
 }
 
@@ -52,17 +53,17 @@ func clients(t *testing.T) []clientKind {
 		"-modfile", "newest.mod", "./internal/cmd/worker").CombinedOutput()
 	require.NoError(t, err, "%s", output)
 	return []clientKind{
-		{name: "Java", start: startJava},
-		{name: "Go", start: startGo},
-		{name: "kube", start: func(s *scene, r *replica) { startKube(s, r, worker) }},
-		{name: "run", start: startRun},
-		{name: "request", start: startRequests},
-		{name: "agent", start: startAgent, sendsNoGrants: true},
+		{name: "Java", lock: newLease, start: startJava},
+		{name: "Go", lock: newLease, start: startGo},
+		{name: "kube", lock: newLease, start: func(s *scene, r *replica) { startKube(s, r, worker) }},
+		{name: "run", lock: newLease, start: startRun},
+		{name: "request", lock: newLease, start: startRequests},
+		{name: "agent", lock: newLease, start: startAgent, sendsNoGrants: true},
 	}
 }
 
-func (s *scene) newReplica() *replica {
-	r := &replica{t: s.t, line: newLine(s), log: &testenv.LogBuffer{}, confirmAgain: func() {}, kill: func() {}}
+func (s *scene) newReplica(name string) *replica {
+	r := &replica{t: s.t, line: newLine(s, name), log: &testenv.LogBuffer{}, confirmAgain: func() {}, kill: func() {}}
 	s.t.Cleanup(func() {
 		if r.kill(); s.t.Failed() {
 			s.t.Logf("a replica said:\n%s", r.log)
@@ -72,7 +73,7 @@ func (s *scene) newReplica() *replica {
 }
 
 func (s *scene) start() *replica {
-	r := s.newReplica()
+	r := s.newReplica("a")
 	s.client(s, r)
 	return r
 }
@@ -94,13 +95,13 @@ func (s *scene) lead(r *replica) *replica {
 // runManaged returns when journald has elected a candidate that belongs in a managed group.
 func (s *scene) runManaged(name string) *os.Process {
 	s.t.Helper()
-	p := s.newReplica().execute(s.runCommand("--name", name))
+	p := s.newReplica(name).execute(s.runCommand("--name", name))
 	s.await("confirmed " + name)
 	return p
 }
 
 func (s *scene) runCommand(flags ...string) *exec.Cmd {
-	return program.Command(s.t.Context(), append([]string{"run", s.group + "/" + component, "--listen", "127.0.0.1:0"}, flags...)...)
+	return program.Command(s.t.Context(), append([]string{"run", s.group + "/" + s.election, "--listen", "127.0.0.1:0"}, flags...)...)
 }
 
 func (r *replica) says(text string) {
@@ -132,12 +133,12 @@ func (r *replica) embed(run func(context.Context)) {
 }
 
 func startJava(s *scene, r *replica) {
-	h, session := startHost(s.t, r.line.URL, s.group, "a", "components="+component), uuid.NewString()
+	h, session := startHost(s.t, r.line.URL, s.group, "a", "components="+s.election), uuid.NewString()
 	r.log, r.kill = &h.output, h.kill
-	r.confirmAgain = func() { h.call("confirmed", component, session, "a") }
-	r.lose = func() { h.call("revoked", component, session, "lost") }
+	r.confirmAgain = func() { h.call("confirmed", s.election, session, "a") }
+	r.lose = func() { h.call("revoked", s.election, session, "lost") }
 	r.win = func() {
-		h.call("won", component, session, fmt.Sprint(s.takeLock("a").Revision))
+		h.call("won", s.election, session, fmt.Sprint(s.lock.take("a").Revision))
 		r.confirmAgain()
 	}
 }
@@ -149,7 +150,7 @@ func startGo(s *scene, r *replica) {
 	wins, ended := make(chan *journal.Lock, 1), make(chan *candidate.Term, 1)
 	held, lose := context.WithCancel(s.t.Context())
 	config := candidate.Config{
-		Client: connection, Name: "a", Address: "a", Components: []string{component}, StopWithin: time.Second, Logger: logger,
+		Client: connection, Name: "a", Address: "a", Components: []string{s.election}, StopWithin: time.Second, Logger: logger,
 		Elector: func(ctx context.Context, _ string, lead func(context.Context, candidate.Leadership) error) error {
 			select {
 			case lock := <-wins:
@@ -170,7 +171,7 @@ func startGo(s *scene, r *replica) {
 	})
 
 	var term *candidate.Term
-	r.win = func() { wins <- s.takeLock("a") }
+	r.win = func() { wins <- s.lock.take("a") }
 	r.confirmAgain = func() { require.Error(s.t, term.Confirm(s.t.Context(), "late", nil)) }
 	r.lose = func() {
 		lose()
@@ -180,28 +181,28 @@ func startGo(s *scene, r *replica) {
 
 func startKube(s *scene, r *replica, worker string) {
 	r.execute(exec.Command(worker, "-namespace", s.group, "-name", lockName, "-lease", "15s", "-kubeconfig", s.kubeconfig))
-	r.win, r.lose = s.releaseLock, func() { r.says("Stopped leading") }
+	r.win, r.lose = s.lock.release, func() { r.says("Stopped leading") }
 }
 
 func startRun(s *scene, r *replica) {
 	r.execute(s.runCommand("--lease", lockName, "--kubeconfig", s.kubeconfig))
-	r.win, r.lose = s.releaseLock, func() { r.says("stopped leading") }
+	r.win, r.lose = s.lock.release, func() { r.says("stopped leading") }
 }
 
 // startAgent stands beside a service that reports its term once.
 func startAgent(s *scene, r *replica) {
 	r.execute(program.Command(s.t.Context(), "agent", "--config", s.agentFile(r.line.URL, "hooks: {onYield: {command: [/bin/true]}}")))
-	r.win = func() { s.report("a", s.takeLock("a"), time.Now()) }
+	r.win = func() { s.report("a", s.lock.take("a"), time.Now()) }
 }
 
 func (s *scene) agentFile(server, more string) string {
-	return s.file(fmt.Sprintf("{server: %q, group: %s, candidate: a, address: a, components: [%s], probe: {off: true}, %s}", server, s.group, component, more))
+	return s.file(fmt.Sprintf("{server: %q, group: %s, candidate: a, address: a, components: [%s], probe: {off: true}, %s}", server, s.group, s.election, more))
 }
 
 // startRequests is the loop of docs/guides/report-a-lock.md.
 func startRequests(s *scene, r *replica) {
 	var lock atomic.Pointer[journal.Lock]
-	r.win, r.lose = func() { lock.Store(s.takeLock("a")) }, func() { lock.Store(nil) }
+	r.win, r.lose = func() { lock.Store(s.lock.take("a")) }, func() { lock.Store(nil) }
 	ask := func(ctx context.Context, request *api.LockReport) (answer api.LockResult, err error) {
 		text, err := json.Marshal(request)
 		if err == nil {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,12 +16,13 @@ import (
 	"github.com/stretchr/testify/require"
 	coordination "k8s.io/api/coordination/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	kubewatch "k8s.io/apimachinery/pkg/watch"
 	typed "k8s.io/client-go/kubernetes/typed/coordination/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -32,9 +32,6 @@ import (
 )
 
 const (
-	lockName  = "web"
-	component = "leases/" + lockName
-
 	staleAfter = 6 * time.Second // in the configuration impatient
 	settle     = 2 * time.Second // four heartbeats
 )
@@ -42,7 +39,7 @@ const (
 // The configurations of journald. In a group that is managed by default, a candidate
 // that can't use its grant would keep the others waiting for longer than a test does.
 const (
-	group = `groups: [{name: GROUP, targets: [{name: shown, kind: k8s/lease, namespace: GROUP, object: shown, components: [leases/web]}], `
+	group = `groups: [{name: GROUP, targets: [{name: shown, kind: k8s/lease, namespace: GROUP, object: shown, components: [COMPONENT]}], `
 	times = `flapping: 100, leaderlessAfter: 10m, confirmWithin: 10m, lease: {renewEvery: 500ms}`
 
 	external         = group + `policy: {election: external, ` + times + `}}]`
@@ -53,39 +50,48 @@ const (
 
 var slowly = wait.For{AtMost: 2 * time.Minute, Every: 200 * time.Millisecond}
 
-// scene is one election with a journald of its own. Its lock and its target are
-// Leases in a namespace with the name of the group.
+// rules gives the replicas the least role.
+const rules = `[{role: candidate, to: ["token:a", "token:b"], groups: [GROUP]}, {role: admin, to: ["token:admin"]}]`
+
+// scene is one election with a journald of its own. Its target is a Lease in a
+// namespace with the name of the group.
 type scene struct {
-	t      *testing.T
-	group  string
-	client func(*scene, *replica)
+	t        *testing.T
+	group    string
+	election string // the component
+	client   func(*scene, *replica)
+	lock     lock
 
-	server    *journald.Process
-	url, data string
-	http      *journald.Client
+	server        *journald.Process
+	address, data string
+	hashes        string            // the file of the tokens
+	tokens        map[string]string // by name
+	url           string            // of the admin's line
+	http          *journald.Client
 
+	cluster    *rest.Config
 	kubeconfig string
-	leases     typed.LeaseInterface
 	target     kubewatch.Interface
 	shown      []string
 }
 
-func newScene(t *testing.T, config string) *scene {
+func newScene(t *testing.T, k clientKind, config string) *scene {
 	cluster := kube.Config(t)
 	s := &scene{
-		t: t, group: kubeenv.Namespace(t, cluster), kubeconfig: kubeenv.Kubeconfig(t, cluster),
-		url: "http://" + testenv.FreeAddresses(t, 1)[0], data: t.TempDir(), http: journald.NewClient(),
+		t: t, group: kubeenv.Namespace(t, cluster), client: k.start, cluster: cluster, kubeconfig: kubeenv.Kubeconfig(t, cluster),
+		address: testenv.FreeAddresses(t, 1)[0], data: t.TempDir(), http: journald.NewClient(),
 	}
 	file, err := clientcmd.LoadFromFile(s.kubeconfig)
 	require.NoError(t, err)
 	file.Contexts[file.CurrentContext].Namespace = s.group
 	require.NoError(t, clientcmd.WriteToFile(*file, s.kubeconfig))
 
-	s.leases = typed.NewForConfigOrDie(cluster).Leases(s.group)
-	lock, err := s.leases.Create(t.Context(), &coordination.Lease{ObjectMeta: meta.ObjectMeta{Name: lockName}}, meta.CreateOptions{})
-	require.NoError(t, err)
-	s.takeLock("nobody")
-	s.target, err = s.leases.Watch(t.Context(), meta.ListOptions{FieldSelector: "metadata.name=shown", ResourceVersion: lock.ResourceVersion})
+	s.createTokens("a", "b", "admin")
+	s.url = newLine(s, "admin").URL
+	s.election, s.lock = k.lock(s)
+	s.lock.take("nobody")
+	s.target, err = typed.NewForConfigOrDie(cluster).Leases(s.group).Watch(t.Context(),
+		meta.ListOptions{FieldSelector: "metadata.name=shown", ResourceVersion: "0"})
 	require.NoError(t, err)
 	t.Cleanup(s.target.Stop)
 
@@ -96,6 +102,18 @@ func newScene(t *testing.T, config string) *scene {
 	return s
 }
 
+func (s *scene) createTokens(names ...string) {
+	var hashes strings.Builder
+	s.tokens = map[string]string{}
+	for _, name := range names {
+		token, hash, err := access.NewToken(name)
+		require.NoError(s.t, err)
+		s.tokens[name] = token
+		hashes.WriteString(hash)
+	}
+	s.hashes = s.file(hashes.String())
+}
+
 func (s *scene) file(text string) string {
 	path := filepath.Join(s.t.TempDir(), "config.yaml")
 	require.NoError(s.t, os.WriteFile(path, []byte(text), 0o600))
@@ -103,8 +121,9 @@ func (s *scene) file(text string) string {
 }
 
 func (s *scene) serve(config string) {
-	config = fmt.Sprintf("kubernetes: {kubeconfig: %q}\n%s", s.kubeconfig, strings.ReplaceAll(config, "GROUP", s.group))
-	s.server = program.Start(s.t, "--data", s.data, "--listen", strings.TrimPrefix(s.url, "http://"), "--config", s.file(config))
+	config = fmt.Sprintf("kubernetes: {kubeconfig: %q}\nauth: {tokens: %q, rules: %s}\n%s", s.kubeconfig, s.hashes, rules, config)
+	config = strings.NewReplacer("GROUP", s.group, "COMPONENT", s.election).Replace(config)
+	s.server = program.Start(s.t, "--data", s.data, "--listen", s.address, "--config", s.file(config))
 	slowly.Until(s.t, "journald is ready", func() bool {
 		_, err := s.http.Do(s.t.Context(), "GET", s.url+"/readyz", nil)
 		return err == nil
@@ -120,29 +139,9 @@ func (s *scene) command(code int, args ...string) string {
 	return string(output)
 }
 
-// takeLock gives the lock to a holder for an hour. Without a holder it is released.
-func (s *scene) takeLock(holder string) *journal.Lock {
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":null},
-		"spec":{"holderIdentity":%q,"leaseDurationSeconds":3600,"acquireTime":null,"renewTime":%q}}`, holder, time.Now().Format(meta.RFC3339Micro))
-	lease, err := s.leases.Patch(s.t.Context(), lockName, types.MergePatchType, patch, meta.PatchOptions{})
-	require.NoError(s.t, err)
-	revision, err := strconv.ParseUint(lease.ResourceVersion, 10, 64)
-	require.NoError(s.t, err)
-	return &journal.Lock{Kind: "lease", Revision: revision}
-}
-
-// releaseLock returns when a real elector has taken the lock.
-func (s *scene) releaseLock() {
-	s.takeLock("")
-	slowly.Until(s.t, "the lock is taken", func() bool {
-		lease, err := s.leases.Get(s.t.Context(), lockName, meta.GetOptions{})
-		return err == nil && *lease.Spec.HolderIdentity != ""
-	})
-}
-
 func (s *scene) publish(name string, at time.Time, data journal.Data) {
 	_, err := s.http.Publish(s.t.Context(), s.url, "?wait=applied",
-		journal.Event{ID: uuid.NewString(), Source: "candidate/" + name, Group: s.group, Component: component, Time: at.UTC(), Data: data})
+		journal.Event{ID: uuid.NewString(), Source: "candidate/" + name, Group: s.group, Component: s.election, Time: at.UTC(), Data: data})
 	require.NoError(s.t, err)
 }
 
@@ -156,10 +155,10 @@ func (s *scene) report(name string, lock *journal.Lock, at time.Time) (session s
 	return session
 }
 
-func (s *scene) rivalLeads() { s.report("b", s.takeLock("b"), time.Now()) }
+func (s *scene) rivalLeads() { s.report("b", s.lock.take("b"), time.Now()) }
 
 func (s *scene) path() string {
-	return "/v1/groups/" + s.group + "/components/" + url.PathEscape(component)
+	return "/v1/groups/" + s.group + "/components/" + url.PathEscape(s.election)
 }
 
 func (s *scene) component() (c api.Component) {

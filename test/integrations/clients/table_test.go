@@ -49,7 +49,7 @@ var cases = []struct {
 		name: "revisions that begin anew", config: external, isAboutGrants: true,
 		target: "b a", operator: "confirmed a",
 		play: func(s *scene) {
-			session := s.report("b", &journal.Lock{Kind: "lease", Revision: 1 << 60}, time.Now())
+			session := s.report("b", &journal.Lock{Kind: s.lock.take("b").Kind, Revision: 1 << 60}, time.Now())
 			s.publish("b", time.Now(), &journal.Revoke{Session: session, Candidate: "b", Reason: "lost"})
 			s.join().win()
 		},
@@ -99,7 +99,7 @@ var cases = []struct {
 			second.line.awaitRequest()
 			s.targetStays("a")
 			epoch := s.component().Epoch
-			s.takeLock("nobody")
+			s.lock.take("nobody")
 			first.kill()
 			second.win()
 			slowly.Until(s.t, "it has a term of its own", func() bool { return s.component().Epoch > epoch })
@@ -142,7 +142,7 @@ var cases = []struct {
 			a.win()
 			a.line.awaitGrant()
 			s.server.Kill()
-			lock := s.takeLock("b")
+			lock := s.lock.take("b")
 			a.lose()
 			s.serve(external)
 			s.report("b", lock, slowClock())
@@ -171,7 +171,7 @@ var cases = []struct {
 			a.win()
 			a.line.awaitGrant()
 			a.kill()
-			s.report("b", s.takeLock("b"), slowClock())
+			s.report("b", s.lock.take("b"), slowClock())
 			a.line.deliverAgain()
 			require.Len(s.t, s.component().Sessions, 1, "journald has got the grant")
 		},
@@ -180,10 +180,10 @@ var cases = []struct {
 		name: "older clients of the same lock", config: external, isAboutGrants: true,
 		target: "b a b", operator: "confirmed b",
 		play: func(s *scene) {
-			s.report("b", &journal.Lock{Kind: "k8s/lease", Revision: s.takeLock("b").Revision}, time.Now())
+			s.report("b", &journal.Lock{Kind: "k8s/lease", Revision: s.lock.take("b").Revision}, time.Now())
 			a := s.lead(s.join())
 			a.says("revisions of two kinds are not compared")
-			s.takeLock("b")
+			s.lock.take("b")
 			a.lose()
 			s.report("b", nil, time.Now())
 		},
@@ -193,13 +193,15 @@ var cases = []struct {
 // slowClock dates a report so early that only the revisions show it to be the newer one.
 func slowClock() time.Time { return time.Now().Add(-2 * time.Minute) }
 
-// TestTable runs each case with each client. The plug-ins for Flink and Druid report
-// through the Java client, and their own suites check the revisions that they give it.
+// TestTable runs each case with each client but the plug-ins, which TestTableWithPlugins has.
 func TestTable(t *testing.T) {
 	t.Parallel()
-	all := clients(t)
+	runTable(t, 8, clients(t)...) // they mostly wait, so -parallel would be too few
+}
+
+func runTable(t *testing.T, atOnce int, all ...clientKind) {
 	var scenes sync.WaitGroup
-	running := make(chan struct{}, 8) // they mostly wait, so -parallel would be too few
+	running := make(chan struct{}, atOnce)
 	for _, c := range cases {
 		for _, k := range all {
 			if c.isAboutGrants && k.sendsNoGrants {
@@ -209,8 +211,7 @@ func TestTable(t *testing.T) {
 			scenes.Go(func() {
 				defer func() { <-running }()
 				t.Run(c.name+"/"+k.name, func(t *testing.T) {
-					s := newScene(t, c.config)
-					s.client = k.start
+					s := newScene(t, k, c.config)
 					c.play(s)
 					s.await(c.operator)
 					s.awaitTarget(c.target)
@@ -224,11 +225,11 @@ func TestTable(t *testing.T) {
 // The other way round: those who want journald to elect have the name of an external leader.
 func TestManagedClientsInAnExternalGroup(t *testing.T) {
 	t.Parallel()
-	s := newScene(t, external)
-	s.report("a", s.takeLock("a"), time.Now())
+	s := newScene(t, clientKind{lock: newLease}, external)
+	s.report("a", s.lock.take("a"), time.Now())
 
 	for _, name := range []string{"a", "other"} {
-		require.Contains(t, s.command(2, "run", s.group+"/"+component, "--name", name, "--", "true"), "does not elect")
+		require.Contains(t, s.command(2, "run", s.group+"/"+s.election, "--name", name, "--", "true"), "does not elect")
 	}
 
 	agent := program.Agent(t, "--config", s.agentFile(s.url,
