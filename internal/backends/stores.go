@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
-	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/etcd"
 	"github.com/leadership-journal/journald/internal/observer/keys"
@@ -28,7 +26,7 @@ func checkObservedEtcd(o *config.Observe) error {
 
 func observeEtcd(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
 	o := &c.Observe.Etcd
-	options, err := loadEtcdOptions(o)
+	options, err := loadEtcdOptions(o, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +40,7 @@ func checkObservedConsul(o *config.Observe) error {
 
 func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
 	o := &c.Observe.Consul
-	options, err := loadConsulOptions(o)
+	options, err := loadConsulOptions(o, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +82,7 @@ func patroniStore(c *config.Config, logger *slog.Logger) (keys.Store, error) {
 	p := &c.Observe.Patroni
 	switch p.Store {
 	case "consul":
-		options, err := loadConsulOptions(patroniStoreSettings(p))
+		options, err := loadConsulOptions(patroniStoreSettings(p), logger)
 		if err != nil {
 			return nil, err
 		}
@@ -93,7 +91,7 @@ func patroniStore(c *config.Config, logger *slog.Logger) (keys.Store, error) {
 		return zookeeper.NewStore(zookeeperConnector(c, logger), p.Namespace), nil
 	}
 
-	options, err := loadEtcdOptions(patroniStoreSettings(p))
+	options, err := loadEtcdOptions(patroniStoreSettings(p), logger)
 	if err != nil {
 		return nil, err
 	}
@@ -110,15 +108,10 @@ func etcdOptions(s *config.ObserveStore) etcd.Options {
 
 // loadEtcdOptions returns [etcdOptions] plus the credentials and certificates,
 // which it reads from their files.
-func loadEtcdOptions(s *config.ObserveStore) (o etcd.Options, err error) {
+func loadEtcdOptions(s *config.ObserveStore, logger *slog.Logger) (o etcd.Options, err error) {
 	o = etcdOptions(s)
-	text, err := readCredentials(s.Credentials)
-	if err != nil {
+	if o.Credentials, err = followCredentials(s.Credentials, userAndPassword, logger); err != nil {
 		return o, err
-	}
-	o.Username, o.Password, _ = strings.Cut(text, ":")
-	if text != "" && (o.Username == "" || o.Password == "") {
-		return o, fmt.Errorf("credentials: %s must have one line with user:password", s.Credentials)
 	}
 	o.TLS, err = loadTLS(&s.TLS)
 	return o, err
@@ -135,29 +128,13 @@ func consulOptions(s *config.ObserveStore) consul.Options {
 
 // loadConsulOptions returns [consulOptions] plus the token and certificates,
 // which it reads from their files.
-func loadConsulOptions(s *config.ObserveStore) (o consul.Options, err error) {
+func loadConsulOptions(s *config.ObserveStore, logger *slog.Logger) (o consul.Options, err error) {
 	o = consulOptions(s)
-	if o.Token, err = readCredentials(s.Credentials); err != nil {
+	if o.Token, err = followCredentials(s.Credentials, bareToken, logger); err != nil {
 		return o, err
 	}
 	o.TLS, err = loadTLS(&s.TLS)
 	return o, err
-}
-
-// readCredentials returns the single line of a file. Without a path it is empty.
-func readCredentials(path string) (string, error) {
-	if path == "" {
-		return "", nil
-	}
-	text, err := utf8text.ReadSecret(path)
-	if err != nil {
-		return "", fmt.Errorf("credentials: %w", err)
-	}
-	line := strings.TrimSpace(string(text))
-	if line == "" || strings.Contains(line, "\n") {
-		return "", fmt.Errorf("credentials: %s must have one line", path)
-	}
-	return line, nil
 }
 
 // loadTLS loads the TLS configuration of a client from its files. Without files

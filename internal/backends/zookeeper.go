@@ -9,9 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/internal/lib/reread"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
-	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/projector"
 )
@@ -32,24 +30,11 @@ func zookeeperOptions(settings *config.ZooKeeper, logger *slog.Logger) (options 
 		return options, nil
 	}
 
-	read := func(previous string) (string, error) { return readDigest(settings.Credentials, previous) }
-	digest := reread.New(logger, read, settings.Credentials)
-	options.CurrentDigest = digest.Get
-	options.Digest, err = digest.Latest()
-	return options, err
-}
-
-// readDigest returns previous with an error.
-func readDigest(file, previous string) (string, error) {
-	text, err := utf8text.ReadSecret(file)
-	if err != nil {
-		return previous, fmt.Errorf("zookeeper.credentials: %w", err)
+	if options.CurrentDigest, err = followCredentials(settings.Credentials, userAndPassword, logger); err != nil {
+		return options, fmt.Errorf("zookeeper.%w", err)
 	}
-	digest := strings.TrimSpace(string(text))
-	if user, password, _ := strings.Cut(digest, ":"); user == "" || password == "" || strings.Contains(digest, "\n") {
-		return previous, fmt.Errorf("zookeeper.credentials: %s must have one line with user:password", file)
-	}
-	return digest, nil
+	options.Digest = options.CurrentDigest()
+	return options, nil
 }
 
 func checkObservedZooKeeper(o *config.Observe) error {

@@ -19,15 +19,15 @@ import (
 
 // Options configure a [Store].
 type Options struct {
-	Servers []string    // URLs of servers or agents
-	Token   string      // ACL token that may read keys and sessions
-	TLS     *tls.Config // if nil, the system's CAs are trusted
+	Servers []string      // URLs of servers or agents
+	Token   func() string // returns the present ACL token, which may read keys and sessions
+	TLS     *tls.Config   // if nil, the system's CAs are trusted
 }
 
 // Store reports the keys below a prefix. It implements [keys.Store].
 type Store struct {
 	client *httpstore.Client
-	header http.Header
+	token  func() string // may be nil
 	prefix string
 
 	// These are kept from one report to the next.
@@ -47,11 +47,7 @@ func NewStore(opts Options, prefix string) (*Store, error) {
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
 	}
-	s := &Store{client: client, header: http.Header{}, prefix: prefix}
-	if opts.Token != "" {
-		s.header.Set("X-Consul-Token", opts.Token)
-	}
-	return s, nil
+	return &Store{client: client, token: opts.Token, prefix: prefix}, nil
 }
 
 // keyValue is a key in Consul's JSON.
@@ -226,8 +222,11 @@ func (s *Store) get(
 	ctx, cancel := s.client.WithTimeout(ctx)
 	defer cancel()
 
-	response, err := s.client.Do(ctx, http.MethodGet, "v1/"+path+"?"+query.Encode(),
-		s.header.Clone(), http.NoBody)
+	header := http.Header{}
+	if s.token != nil {
+		header.Set("X-Consul-Token", s.token())
+	}
+	response, err := s.client.Do(ctx, http.MethodGet, "v1/"+path+"?"+query.Encode(), header, http.NoBody)
 	if err != nil {
 		return "", err
 	}

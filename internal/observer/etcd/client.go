@@ -21,7 +21,7 @@ type Options struct {
 	// password.
 	Servers []string
 
-	Username, Password string // empty without authentication
+	Credentials func() string // returns the present user:password; nil without authentication
 
 	TLS *tls.Config // if nil, the system's CAs are trusted
 }
@@ -34,7 +34,7 @@ type Options struct {
 // concurrent use.
 type client struct {
 	*httpstore.Client
-	username, password string
+	credentials func() string
 
 	mu    sync.Mutex // guards token, and is held while a new one is requested
 	token string     // empty until the client has authenticated
@@ -45,10 +45,10 @@ func newClient(opts Options) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &client{Client: servers, username: opts.Username, password: opts.Password}
-	if user := servers.User(); user != nil && c.username == "" {
-		c.username = user.Username()
-		c.password, _ = user.Password()
+	c := &client{Client: servers, credentials: opts.Credentials}
+	if user := servers.User(); user != nil && c.credentials == nil {
+		password, _ := user.Password()
+		c.credentials = func() string { return user.Username() + ":" + password }
 	}
 	return c, nil
 }
@@ -125,12 +125,12 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 func (c *client) authenticate(ctx context.Context, refused string) (token string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.username == "" || c.token != refused {
+	if c.credentials == nil || c.token != refused {
 		return c.token, nil
 	}
 
-	credentials := map[string]string{"name": c.username, "password": c.password}
-	body, err := c.send(ctx, "auth/authenticate", "", credentials)
+	name, password, _ := strings.Cut(c.credentials(), ":")
+	body, err := c.send(ctx, "auth/authenticate", "", map[string]string{"name": name, "password": password})
 	var response struct{ Token string }
 	if err == nil {
 		err = decode(ctx, body, &response)
