@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -162,12 +163,18 @@ func (m *mirror[T]) handle(e *kubeclient.Event[T]) {
 }
 
 // noteFailure lets the end of a stable watch pass, since the next list tells more.
+// In an outage it waits for the API server's return, which a backoff would miss by seconds.
 func (m *mirror[T]) noteFailure(ctx context.Context, err error, wasStable bool, backoff time.Duration) time.Duration {
 	if !wasStable && !m.hasWarned {
 		m.client.opts.Logger.WarnContext(ctx, "failed to watch for Services that follow a leader", "namespace", m.namespace, "error", err)
 	}
 	if m.hasWarned = !wasStable; !wasStable {
 		m.changed(nil)
+	}
+	if isUnavailable(statusCode(err)) {
+		if _, waited := m.client.recovery.wait(ctx, m.client.probe); waited {
+			return rand.N(recoveryJitter)
+		}
 	}
 	return backoff
 }
