@@ -60,6 +60,14 @@ func (c *Core) bucketChanged(r *journal.Record, component *view.Component) {
 	c.sleepUntilRetry(c.writers[o], c.view.Time().Add(confirmWait))
 }
 
+// CompareBucket has all keys of the built-in bucket compared with the view, if this instance
+// acts. Call it when the connection to NATS is back, since the bucket has no watch.
+func (p *Projector) CompareBucket(ctx context.Context) {
+	if p.cfg.ScanLeaders != nil && p.Status().Active {
+		p.scanBucket(ctx)
+	}
+}
+
 // scanBucket reads the whole bucket, and has the keys corrected that differ from the view.
 func (p *Projector) scanBucket(ctx context.Context) {
 	for range retry.Backoff(ctx, minLogRetry, maxLogRetry) {

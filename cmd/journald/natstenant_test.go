@@ -158,6 +158,28 @@ func TestEditedStreamIsCritical(t *testing.T) {
 	})
 }
 
+func TestBucketIsComparedAfterAReconnect(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, "")
+		link := testenv.NewTCPProxy(t, strings.TrimPrefix(n.url, "nats://"))
+		n.url = "nats://" + link.Addr()
+		s := serve(t, n.flag(t, ""))
+		s.must("publish", "grant", "shop/web", "candidate=a", "session=s")
+		s.must("publish", "confirm", "shop/web", "candidate=a", "session=s", "address=a:80", "--wait", "published")
+		leaders, err := n.admin.KeyValue(t.Context(), "leaders")
+		require.NoError(t, err)
+		virtual.Advance(2 * time.Second)
+
+		link.Cut()
+		require.NoError(t, leaders.Delete(t.Context(), "shop.web"))
+		link.Resume()
+		virtual.Advance(2 * time.Second)
+		entry, err := leaders.Get(t.Context(), "shop.web")
+		require.NoError(t, err)
+		require.Contains(t, string(entry.Value()), "a:80")
+	})
+}
+
 func TestUnstoredDecisionsAreCritical(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		n := newTenant(t, "")

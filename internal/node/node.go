@@ -429,6 +429,7 @@ func (n *Node) run(ctx context.Context) error {
 	if n.notifier != nil {
 		serving.start("sending notifications failed", n.notifier.Run)
 	}
+	serving.start("comparing the bucket failed", n.compareAfterReconnects)
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
 	serving.start("journald needs a restart", n.awaitHole)

@@ -1,7 +1,10 @@
 package node
 
 import (
+	"context"
 	"fmt"
+
+	"github.com/nats-io/nats.go"
 
 	"github.com/leadership-journal/journald/internal/api"
 )
@@ -22,4 +25,19 @@ func (n *Node) targetConcerns() []api.Concern {
 		})
 	}
 	return concerns
+}
+
+// compareAfterReconnects lets the projector find a bucket that has changed while NATS was away.
+func (n *Node) compareAfterReconnects(ctx context.Context) error {
+	conn := n.Log.JetStream().Conn()
+	reconnects := conn.StatusChanged(nats.CONNECTED)
+	defer conn.RemoveStatusListener(reconnects)
+	for {
+		select {
+		case <-reconnects:
+			n.Projector.CompareBucket(ctx)
+		case <-ctx.Done():
+			return nil
+		}
+	}
 }
