@@ -47,15 +47,16 @@ func (c *Core) backoffEnd(w *writer, doc *Document, due []string) time.Time {
 	case doc == nil, w.throttled:
 	case w.hasNewerIntent(doc):
 		return time.Time{}
-	case c.isRepair(w.object, due):
+	case c.isRepair(w, due):
 		return laterTime(w.retryAt, w.repairAt)
 	}
 	return w.retryAt
 }
 
-// isRepair reports whether an object has shown the intent of a due component before.
-func (c *Core) isRepair(o Object, due []string) bool {
-	return slices.ContainsFunc(due, func(name string) bool {
+// isRepair reports whether an object has shown before what is to be written.
+func (c *Core) isRepair(w *writer, due []string) bool {
+	o := w.object
+	return w.isUndone || slices.ContainsFunc(due, func(name string) bool {
 		component := c.view.Component(o.Group, name)
 		if component == nil || component.Intent == nil {
 			return false

@@ -56,6 +56,23 @@ func TestBackoffInAFight(t *testing.T) {
 	require.Equal(t, promptRepairs, h.answerFor(core, time.Second, revert), "a time of peace ends the backoff")
 }
 
+func TestBackoffInAFightOverLabels(t *testing.T) {
+	h := newHarness(t)
+	core := h.start(settings(configMap("cm")))
+	h.confirm("rest", "S1", "http://a")
+	revert := func() {
+		h.finishPush(core, Receipt{Revision: uint64(len(h.log)), Wrote: true}, nil)
+		core.refresh("g", "cm", "rest", true)
+		h.run()
+	}
+	h.answerFor(core, time.Minute, revert)
+	require.InDelta(t, 35, h.answerFor(core, 10*time.Minute, revert), 12)
+
+	core.refresh("g", "cm", "rest", false)
+	h.run()
+	require.Len(t, core.writes, 1, "a new address of the pod does not wait")
+}
+
 func TestWhatEndsABackoff(t *testing.T) {
 	observe := func(d journal.Watch) func(*harness, *testCore) {
 		return func(h *harness, _ *testCore) { h.report("rest", &d) }
@@ -68,7 +85,7 @@ func TestWhatEndsABackoff(t *testing.T) {
 		"a reload":          {func(_ *harness, core *testCore) { core.Configure(core.opts.Settings) }, true, true},
 		"a reconnect":       {observe(journal.Watch{Target: "cm", Gap: true}), true, false},
 		"a changed entry":   {observe(journal.Watch{Target: "cm", Revision: 999}), true, false},
-		"a changed label":   {func(_ *harness, core *testCore) { core.refresh("g", "cm", "rest") }, true, false},
+		"a changed label":   {func(_ *harness, core *testCore) { core.refresh("g", "cm", "rest", false) }, true, false},
 		"the altered write": {observe(journal.Watch{Target: "cm", Revision: 5}), false, false},
 	} {
 		ends := func(answer func(*harness, *testCore)) bool {

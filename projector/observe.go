@@ -120,7 +120,7 @@ func (p *Projector) observe(ctx context.Context, group string, spec journal.Targ
 	var started sync.Map
 	report := func(o Observation) error {
 		if o.Outdated {
-			p.postToLoop(ctx, func() { p.core.refresh(group, spec.Name, o.Component) })
+			p.postToLoop(ctx, func() { p.core.refresh(group, spec.Name, o.Component, o.Undone) })
 			return nil
 		}
 		if o.Gap {

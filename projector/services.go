@@ -116,13 +116,14 @@ func endsTraffic(c *view.Component, r *journal.Record) bool {
 
 // refresh writes a target again, because something has changed that the journal
 // does not know, such as the address of a pod.
-func (c *Core) refresh(group, target, component string) {
+func (c *Core) refresh(group, target, component string, isUndone bool) {
 	g := c.view.Group(group)
 	if !c.active || g == nil || g.TargetSpec(target) == nil || g.Components[component] == nil {
 		return
 	}
 	w := c.verifyObject(c.targetObjectFor(g, g.TargetSpec(target), component), g.Components[component])
 	w.needsLogEnd = true // an instance that was frozen must first learn of its successor
+	w.isUndone = isUndone
 	if !w.throttled {
 		w.retryAt = time.Time{}
 	}

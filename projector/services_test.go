@@ -69,7 +69,7 @@ func TestServiceIsWrittenAtTheEndOfATerm(t *testing.T) {
 	require.Equal(t, "vacant", doc.Entries["web"].Phase)
 
 	core.manualBarrier = true
-	core.refresh("g", "a", "web")
+	core.refresh("g", "a", "web", false)
 	h.run()
 	require.Empty(t, core.writes, "it may have been replaced")
 	core.Last(uint64(len(h.log)))

@@ -148,6 +148,10 @@ type Observation struct {
 	// Outdated asks for another push, because the object also depends on something
 	// that the journal does not know. Only Component counts, and nothing is recorded.
 	Outdated bool
+
+	// Undone adds to Outdated that somebody has changed what the last push wrote. The
+	// push is then a repair, which backs off if it is needed again and again.
+	Undone bool
 }
 
 // toEventData returns the observation as the data of an event. It shortens

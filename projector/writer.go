@@ -76,6 +76,7 @@ type writer struct {
 	refused         bool
 	refusedRevision uint64
 
+	isUndone bool      // somebody has changed a part of the object that the journal does not know
 	repairs  int       // writes in a row that have undone a change by somebody else
 	repairAt time.Time // earliest start of the next one
 
@@ -367,9 +368,10 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 
 	w.updateRetryState(err)
 	w.refused, w.refusedRevision = errors.Is(err, ErrPermanent), receipt.Revision
-	if receipt.Wrote && c.isRepair(o, w.componentsToPush) {
+	if receipt.Wrote && c.isRepair(w, w.componentsToPush) {
 		w.countRepair(now, c.opts.jitter)
 	}
+	w.isUndone = false
 	wait := retryWait(w.failures, err, c.opts.jitter)
 	if err == nil && !receipt.Wrote {
 		// If the view still asks for a push after one that found nothing to

@@ -35,6 +35,7 @@ type pushState struct {
 	steps uint64 // odd while a push runs
 	doc   *projector.Document
 	err   error
+	basis string                 // of its plan
 	shown *projector.Observation // as the journal knows it; nil if it may not
 }
 
@@ -124,6 +125,17 @@ type slicePlan struct {
 	hasNamesake     bool // a newer pod has the name of the leader's
 }
 
+// basis names the versions of the Service and the pod that p was made for. p may be nil.
+func (p *slicePlan) basis() string {
+	switch {
+	case p == nil:
+		return ""
+	case p.pod == nil:
+		return p.service.ResourceVersion
+	}
+	return p.service.ResourceVersion + " " + p.pod.ResourceVersion
+}
+
 func (t *serviceTarget) plan(ctx context.Context, s *serviceState, doc *projector.Document) (_ *slicePlan, err error) {
 	entry := doc.Entries[t.subject.component]
 	p := &slicePlan{route: route{service: s.service, doc: doc, subject: t.subject, leader: entry.Leader}}
@@ -162,13 +174,20 @@ func (t *serviceTarget) Push(ctx context.Context, doc *projector.Document) (rece
 	t.mu.Unlock()
 
 	s, err := t.load(ctx)
-	if err == nil {
-		receipt, err = t.push(ctx, s, doc)
+	var p *slicePlan
+	switch {
+	case err != nil:
+	case s.isAheadOf(doc):
+		receipt.Revision, err = s.revision, fmt.Errorf("service %s/%s: %w", t.namespace, t.name, projector.ErrSuperseded)
+	default:
+		if p, err = t.plan(ctx, s, doc); err == nil {
+			receipt, err = t.push(ctx, s, p)
+		}
 	}
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.last.steps, t.last.doc, t.last.err = t.last.steps+1, doc, err
+	t.last.steps, t.last.doc, t.last.err, t.last.basis = t.last.steps+1, doc, err, p.basis()
 	if err == nil && t.last.shown != nil {
 		t.last.shown = new(s.observation(t.subject.component))
 	}
@@ -177,14 +196,7 @@ func (t *serviceTarget) Push(ctx context.Context, doc *projector.Document) (rece
 }
 
 // push updates s with what it writes.
-func (t *serviceTarget) push(ctx context.Context, s *serviceState, doc *projector.Document) (projector.Receipt, error) {
-	if s.isAheadOf(doc) {
-		return projector.Receipt{Revision: s.revision}, fmt.Errorf("service %s/%s: %w", t.namespace, t.name, projector.ErrSuperseded)
-	}
-	p, err := t.plan(ctx, s, doc)
-	if err != nil {
-		return projector.Receipt{}, err
-	}
+func (t *serviceTarget) push(ctx context.Context, s *serviceState, p *slicePlan) (projector.Receipt, error) {
 	before := s.observation("").Entry
 	for _, slice := range p.writes {
 		if err := t.write(ctx, s, slice); err != nil {

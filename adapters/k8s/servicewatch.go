@@ -104,7 +104,7 @@ func (t *serviceTarget) inspect(ctx context.Context) (found []projector.Observat
 	}
 	hasFailed := last.err != nil && !errors.Is(last.err, projector.ErrSuperseded) // the projector retries that
 	if p != nil && !hasFailed && len(p.writes)+len(p.deletes) > 0 && !s.isAheadOf(last.doc) {
-		found = append(found, projector.Observation{Component: o.Component, Outdated: true})
+		found = append(found, projector.Observation{Component: o.Component, Outdated: true, Undone: p.basis() == last.basis})
 	}
 	for _, f := range faultsOf(s, p, last.err) {
 		t.warn(ctx, s.service, f)

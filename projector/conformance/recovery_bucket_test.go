@@ -15,8 +15,9 @@ import (
 )
 
 // The race detector would report NATS itself, whose direct get reads the options without a lock during a reload.
-func TestRecoveryOfTheBucket(t *testing.T) {
-	t.Parallel()
+func TestRecoveryOfTheBucket(t *testing.T) { eachSize(t, recoverOfTheBucket) }
+
+func recoverOfTheBucket(t *testing.T, start func(backend) *site) {
 	b := &bucket{T: t}
 	b.server, b.url = natsenv.Server(t, func(o *server.Options) {
 		o.Users, o.NoAuthUser = []*server.User{{Username: "tenant"}}, "tenant"
@@ -27,7 +28,7 @@ func TestRecoveryOfTheBucket(t *testing.T) {
 	t.Cleanup(conn.Close)
 	b.js, err = jetstream.New(conn)
 	require.NoError(t, err)
-	newSite(t, b).runCommonCases()
+	start(b).runCommonCases()
 }
 
 // bucket shares its server with the journal, so only its own stream is lost.

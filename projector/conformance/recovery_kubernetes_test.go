@@ -40,16 +40,28 @@ const (
 
 var objects = []string{shop + "/configmaps/json", shop + "/configmaps/flink", lease, slice}
 
-func TestRecoveryInKubernetes(t *testing.T) {
-	t.Parallel()
+func TestRecoveryInKubernetes(t *testing.T) { eachSize(t, recoverInKubernetes) }
+
+func recoverInKubernetes(t *testing.T, start func(backend) *site) {
 	k := newKubernetes(t)
-	s := newSite(t, k)
+	s := start(k)
 	s.recoversFrom("another writer", func() {
 		k.must("PATCH", objects[0]+"?fieldManager=argocd", `{"data": {"web": "theirs"}}`)
 		k.must("PATCH", objects[1]+"?fieldManager=argocd", `{"data": {"org.apache.flink.k8s.leader.web": "theirs"}}`)
 		k.must("PATCH", lease+"?fieldManager=argocd", `{"spec": {"holderIdentity": "theirs"}}`)
 		k.must("PATCH", slice+"?fieldManager=argocd", `{"endpoints": [{"addresses": ["10.1.0.9"]}]}`)
 		s.awaitWriter("argocd", len(objects))
+	})
+	s.recoversFrom("a fight over a label", func() {
+		var repairs int
+		wait.For{AtMost: 3 * time.Second, Every: 20 * time.Millisecond}.Holds(func() bool {
+			if !strings.Contains(k.must("GET", slice, ""), `/managed-by":"argocd"`) {
+				repairs++
+				k.must("PATCH", slice, `{"metadata": {"labels": {"endpointslice.kubernetes.io/managed-by": "argocd"}}}`)
+			}
+			return false
+		})
+		require.Less(t, repairs, 10)
 	})
 	s.recoversFrom("altered writes", func() {
 		k.replaceAnnotations()
@@ -65,7 +77,7 @@ func TestRecoveryInKubernetes(t *testing.T) {
 func (s *site) awaitWriter(name string, targets int) {
 	named := map[string]bool{}
 	wait.For{Every: 100 * time.Millisecond}.Until(s, "the journal names "+name, func() bool {
-		records, err := s.node.Log.Read(s.Context(), 1, 1000)
+		records, err := s.node().Log.Read(s.Context(), 1, 1000)
 		require.NoError(s, err)
 		for _, r := range records {
 			if d, ok := r.Event.Data.(*journal.Watch); ok && d.Writer == name {

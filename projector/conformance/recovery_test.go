@@ -3,22 +3,26 @@
 package conformance_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
@@ -38,31 +42,90 @@ type backend interface {
 	eraseUnnoticed() // the watches stay open, and deliver nothing
 }
 
-// site is a whole journald, since the projector and an adapter recover together.
+// site is a whole journald with identities, since the projector and an adapter recover together.
 type site struct {
 	*testing.T
 	backend backend
-	node    *node.Node
+	nodes   []*node.Node
+	token   string // of the candidate, which may also observe
 	term    int
 }
 
-func newSite(t *testing.T, b backend) *site {
-	var log testenv.LogBuffer
-	settings := node.Local("journald-0", t.TempDir(), 256<<20)
-	settings.Groups = []config.Group{{Name: "shop", Policy: policy.Default()}}
-	b.configure(&settings.Config)
-	n, err := node.Open(t.Context(), node.Config{
-		Settings: settings, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-		AdjustProjector: func(_ *node.Node, c *projector.Config) { c.CompareEvery = 2 * time.Second },
-	})
+// eachSize runs a story on one instance that compares often. With JOURNALD_INTEROP it
+// also runs on three with the default interval, whose times are those of the benchmarks.
+func eachSize(t *testing.T, story func(t *testing.T, start func(backend) *site)) {
+	t.Parallel()
+	run := func(name string, instances int, compareEvery time.Duration) {
+		t.Run(name, func(t *testing.T) {
+			story(t, func(b backend) *site { return newSite(t, b, instances, compareEvery) })
+		})
+	}
+	run("single", 1, 2*time.Second)
+	if os.Getenv("JOURNALD_INTEROP") != "" {
+		run("cluster", 3, 0)
+	}
+}
+
+func newSite(t *testing.T, b backend, instances int, compareEvery time.Duration) *site {
+	token, hash, err := access.NewToken("web")
 	require.NoError(t, err)
+	auth := config.Default().Auth
+	auth.Tokens = filepath.Join(t.TempDir(), "tokens")
+	auth.Rules = []access.Rule{{Role: "candidate", To: []string{"token:web"}}, {Role: "observer", To: []string{"token:web"}}}
+	require.NoError(t, os.WriteFile(auth.Tokens, []byte(hash), 0o600))
+
+	s := &site{T: t, backend: b, token: token, nodes: make([]*node.Node, instances)}
+	var log testenv.LogBuffer
+	var opening sync.WaitGroup
+	errs := make([]error, instances)
+	routes := testenv.FreeAddresses(t, instances)
+	for i := range instances {
+		settings := node.Local(fmt.Sprint("journald-", i), t.TempDir(), 256<<20)
+		settings.Groups, settings.Auth = []config.Group{{Name: "shop", Policy: policy.Default()}}, auth
+		if instances > 1 {
+			settings.Insecure, settings.NATS.Replicas = true, instances
+			settings.NATS.Cluster = config.Cluster{Name: "journal", Listen: routes[i]}
+			for _, route := range routes {
+				settings.NATS.Cluster.Routes = append(settings.NATS.Cluster.Routes, "nats://"+route)
+			}
+		}
+		b.configure(&settings.Config)
+		opening.Go(func() {
+			s.nodes[i], errs[i] = node.Open(t.Context(), node.Config{
+				Settings: settings, Logger: slog.New(slog.NewTextHandler(&log, nil)).With("node", i),
+				AdjustProjector: func(_ *node.Node, c *projector.Config) { c.CompareEvery = compareEvery },
+			})
+		})
+	}
+	opening.Wait()
+	require.NoError(t, errors.Join(errs...))
 	t.Cleanup(func() {
-		require.NoError(t, n.Close())
+		for _, n := range s.nodes {
+			require.NoError(t, n.Close())
+		}
 		if t.Failed() {
 			t.Log(log.String())
 		}
 	})
-	return &site{T: t, backend: b, node: n}
+	return s
+}
+
+// node returns another instance for each term, so that standbys answer too.
+func (s *site) node() *node.Node { return s.nodes[s.term%len(s.nodes)] }
+
+// ask returns the body of an answer, which must be no refusal.
+func (s *site) ask(method, path, body string) string {
+	request, err := http.NewRequestWithContext(s.Context(), method, "http://"+s.node().Address()+path, strings.NewReader(body))
+	require.NoError(s, err)
+	request.Header.Set("Authorization", "Bearer "+s.token)
+	request.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(s, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(s, err)
+	require.Less(s, response.StatusCode, http.StatusMultipleChoices, "%s", text)
+	return string(text)
 }
 
 // runCommonCases runs the cases that every backend can have, one after the other.
@@ -93,13 +156,9 @@ func (s *site) address() string { return fmt.Sprintf("http://web-%d:80", s.term)
 
 func (s *site) elect() {
 	s.term++
-	session := fmt.Sprintf("01234567-89ab-4def-8edc-%012d", s.term)
-	event := func(data journal.Data) journal.Event {
-		return journal.Event{ID: data.Kind() + session, Source: "candidate/web", Group: "shop", Component: "web", Time: time.Now(), Data: data}
-	}
-	_, err := s.node.Log.Append(s.Context(), event(&journal.Grant{Candidate: "web", Session: session}),
-		event(&journal.Confirm{Candidate: "web", Session: session, Address: s.address(), Attempt: 1}))
-	require.NoError(s, err)
+	term := fmt.Sprintf(`"group": "shop", "component": "web", "candidate": "web", "session": "01234567-89ab-4def-8edc-%012d"`, s.term)
+	s.ask(http.MethodPost, "/v1/events?wait=applied",
+		fmt.Sprintf(`[{"kind": "grant", %s}, {"kind": "confirm", %[1]s, "address": %q, "attempt": 1}]`, term, s.address()))
 }
 
 // awaitLeader waits until clients find the leader, and then until journald knows that.
@@ -112,7 +171,7 @@ func (s *site) awaitLeader(when string) (untilShown time.Duration) {
 	}, wait.Last(&contents))
 	untilShown = time.Since(began)
 	s.awaitTargets("are in sync "+when, func(t *view.Target) bool { return t.State == view.InSync })
-	wait.Until(s, "the bucket is right "+when, func() bool { return !s.node.Projector.IsBucketWrong() })
+	wait.Until(s, "the bucket is right "+when, func() bool { return !s.node().Projector.IsBucketWrong() })
 	return untilShown
 }
 
@@ -120,7 +179,7 @@ func (s *site) awaitTargets(what string, holds func(*view.Target) bool) {
 	others := map[string]view.Target{}
 	wait.Until(s, "all targets "+what, func() bool {
 		clear(others)
-		s.node.Projector.Read(func(v *view.View) {
+		s.node().Projector.Read(func(v *view.View) {
 			for name, t := range v.Component("shop", "web").Targets {
 				if !holds(t) {
 					others[name] = *t
@@ -135,12 +194,7 @@ func (s *site) awaitTargets(what string, holds func(*view.Target) bool) {
 func (s *site) awaitFinding(texts ...string) {
 	var findings string
 	wait.For{Every: 100 * time.Millisecond}.Until(s, fmt.Sprint("check says one of ", texts), func() bool {
-		response, err := http.Get("http://" + s.node.Address() + "/v1/findings")
-		require.NoError(s, err)
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		require.NoError(s, err)
-		findings = string(body)
+		findings = s.ask(http.MethodGet, "/v1/findings", "")
 		return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(findings, text) })
 	}, wait.Last(&findings))
 }

@@ -24,10 +24,11 @@ import (
 )
 
 // journald is a tenant here: it needs a client certificate, and has rights only in its chroot.
-func TestRecoveryInZooKeeper(t *testing.T) {
-	t.Parallel()
+func TestRecoveryInZooKeeper(t *testing.T) { eachSize(t, recoverInZooKeeper) }
+
+func recoverInZooKeeper(t *testing.T, start func(backend) *site) {
 	z := newZooKeeper(t)
-	s := newSite(t, z)
+	s := start(z)
 	s.runCommonCases()
 	s.recoversFrom("a replaced password", func() {
 		require.NoError(t, z.admin.AddAuth("digest", []byte("journald:second")))
