@@ -33,7 +33,8 @@ func TestDrainOfAHostThatIsOff(t *testing.T) {
 	require.NoError(t, journald.NewClient().Get(t.Context(), s.url+cli.ComponentPath("silent", "c"), &c))
 	s.must("publish", "confirm", "silent/c", "candidate=c@one", "address=one", "attempt=1", "session="+c.Term.Session)
 	drain := []string{"drain", "--host", "one", "--off", "--reason", "unplugged", "--actor", "alice", "--group"}
-	require.Contains(t, s.must(append(drain, "silent", "--dry-run")...), "release")
+	require.Regexp(t, "release +heard/c +unknown", s.must(append(drain, "heard", "--dry-run")...))
+	s.must(append(drain, "silent", "--dry-run")...)
 	require.True(t, leads("silent", "c@one")())
 	require.Contains(t, s.run(append(drain, "heard")...).err, "has renewed its lease within 20m")
 

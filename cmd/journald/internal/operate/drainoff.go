@@ -10,7 +10,6 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/view"
 )
 
 // releaseAll ends the terms of a host that is off, with the operator as their witness (ADR 36).
@@ -28,7 +27,7 @@ func (d *drainCommand) releaseAll(ctx context.Context, g *api.GroupRow) error {
 		c := &g.Components[i]
 		step := drainStep{Kind: "release", About: c.Group + "/" + c.Component, Candidate: c.Candidate}
 		if d.dryRun {
-			step.Verdict, step.Reason = view.Applied, "unless its holder still renews, or the election is external"
+			step.Verdict, step.Reason = "unknown", "journald would refuse it if its holder still renews, or if the election is external"
 		} else {
 			err = d.release(ctx, signer, &step, &journal.Event{
 				ID: uuid.NewString(), Source: journal.SourceOf(&journal.Exclude{Order: journal.Order{Actor: actor}}),
