@@ -105,10 +105,10 @@ elector:
 # make chaos runs the most telling scenarios of test/chaos. CHAOS=wide runs most of them, CHAOS=full all with
 # the full counts, and CHAOS=etcd those for etcd. docs/internals/testing.md explains the variables.
 ifeq ($(CHAOS),)
-CHAOS_RUN ?= Loss/identities|CutLink/open|FullDisks|SharedOutage|Majority/two-down|RollingRestart/identities|Upgrade/open|Truth/(install|cluster)|Witnesses
+CHAOS_RUN ?= Judge|Loss/identities|CutLink/open|FullDisks|SharedOutage|Majority/two-down|RollingRestart/identities|Upgrade/open|Truth/(install|cluster)|Witnesses
 endif
 ifeq ($(filter-out wide,$(CHAOS)),)
-CHAOS_RUN ?= Loss|CutLink|Mix|FullDisks|SharedOutage|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|SingleRestart/open|Truth|Fleet/identities|Witnesses
+CHAOS_RUN ?= Judge|Loss|CutLink|Mix|FullDisks|SharedOutage|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|Single/open|Truth|Fleet/identities|Witnesses
 CHAOS_LOSSES ?= 6
 CHAOS_RESTARTS ?= 3
 CHAOS_ROUNDS ?= 1
@@ -121,7 +121,7 @@ CHAOS_RUN ?= Etcd
 else ifneq ($(CHAOS),full)
 $(error CHAOS is wide, full, etcd or empty)
 endif
-CHAOS_RUN ?= Loss|CutLink|Mix|FullDisks|SharedOutage|Rollback|Growth|Fault|Replacement|Majority|Restart|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet|Witnesses
+CHAOS_RUN ?= Judge|Loss|CutLink|Mix|FullDisks|SharedOutage|Rollback|Growth|Fault|Replacement|Majority|Restart|SingleOutage|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet|Witnesses
 CHAOS_LOSSES ?= 50
 CHAOS_RESTARTS ?= 20
 CHAOS_ROUNDS ?= 6

@@ -4,6 +4,7 @@ package chaos_test
 
 import (
 	"fmt"
+	"syscall"
 	"testing"
 	"time"
 
@@ -116,6 +117,19 @@ func TestSingleRestart(t *testing.T) {
 			for _, b := range []blow{{"terminate", active, 5}, {"kill", active, 5}} {
 				j.harmless(b.String(), j.inject(b))
 			}
+		}
+	})
+}
+
+// TestSingleOutage stops all leaders, which must be the ones that resume.
+func TestSingleOutage(t *testing.T) {
+	withBothKinds(t, setup{size: 1}, func(j *journald) {
+		for round := range setting[int](j.t, "CHAOS_ROUNDS") {
+			length := []int{lossShows, 20, 60}[round%3]
+			j.episode(fmt.Sprintf("an outage of %d s", length), func() {
+				j.down(syscall.SIGKILL, seconds(length), j.members...)
+				j.regainMajority(j.members...)
+			})
 		}
 	})
 }

@@ -86,6 +86,22 @@ func findPanic(dir string) error {
 	return err
 }
 
+func TestJudgeFindsAPanic(t *testing.T) {
+	for text, want := range map[string]string{
+		"level=INFO msg=\"a goroutine has ended\"\n":                                    "",
+		"panic: runtime error: index out of range\n\ngoroutine 7 [running]:\n":          "a.log has a panic: panic: runtime error",
+		`msg="http: panic serving 10.77.0.254: boom\ngoroutine 7 [running]:\nnet/http"`: "a.log has a panic: goroutine 7",
+	} {
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "a.log"), []byte(text), 0o600))
+		if err := findPanic(dir); want == "" {
+			require.NoError(t, err)
+		} else {
+			require.ErrorContains(t, err, want)
+		}
+	}
+}
+
 // setting returns the value of a variable that test.mk sets.
 func setting[T string | int](t *testing.T, name string) (value T) {
 	_, err := fmt.Sscan(os.Getenv(name), &value)
