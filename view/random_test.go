@@ -135,11 +135,19 @@ func (g *generator) apply(r journal.Record) (*journal.Record, view.Result) {
 	g.records = append(g.records, r)
 	switch d := r.Event.Data.(type) { // a sign of life
 	case *journal.Join:
-		delete(g.live.Stale, view.Holder{Group: r.Event.Group, Candidate: d.Candidate, Incarnation: d.Incarnation})
+		g.hear(view.Holder{Group: r.Event.Group, Candidate: d.Candidate, Incarnation: d.Incarnation})
 	case *journal.Health:
-		delete(g.live.Stale, view.Holder{Group: r.Event.Group, Candidate: d.Candidate, Incarnation: d.Incarnation})
+		g.hear(view.Holder{Group: r.Event.Group, Candidate: d.Candidate, Incarnation: d.Incarnation})
 	}
 	return &r, g.view.Apply(&r)
+}
+
+// hear ends a silence as the projector does. The record itself may be a repeated one, which queues nothing.
+func (g *generator) hear(h view.Holder) {
+	if _, isSilent := g.live.Stale[h]; isSilent {
+		delete(g.live.Stale, h)
+		g.view.Requeue(h.Group, h.Candidate)
+	}
 }
 
 // changeHeartbeat changes what the projector has seen of a candidate's
