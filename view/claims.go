@@ -206,8 +206,21 @@ func (c *Component) newestTerm() (session, candidate string) {
 // component whose terms end in order has one.
 func (c *Component) keepClaim(n *claim) {
 	e := c.mutableEvidence()
+	if len(e.Claims) > 0 {
+		c.makeRoomFor(n.Session)
+	}
+	e.Claims = append(e.Claims, *n)
+}
+
+func (c *Component) makeRoomFor(session string) {
+	e := c.Evidence
 	newest, _ := c.newestTerm()
-	e.Claims = slices.DeleteFunc(e.Claims, func(k claim) bool { return k.Session == n.Session })
+	for i := range e.Claims { // slices.DeleteFunc would copy each
+		if e.Claims[i].Session == session {
+			e.Claims = slices.Delete(e.Claims, i, i+1)
+			break
+		}
+	}
 	for len(e.Claims) > 0 && e.Claims[0].Session != newest && c.isSettled(&e.Claims[0]) {
 		e.Claims = slices.Delete(e.Claims, 0, 1)
 	}
@@ -215,7 +228,6 @@ func (c *Component) keepClaim(n *claim) {
 		oldest := max(slices.IndexFunc(e.Claims, func(k claim) bool { return k.Session != newest }), 0)
 		e.Claims = slices.Delete(e.Claims, oldest, oldest+1)
 	}
-	e.Claims = append(e.Claims, *n)
 }
 
 // isSettled reports whether the ended sessions say all that a claim does.

@@ -138,10 +138,10 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	if earlier != nil {
 		n.continues(earlier)
 	}
-	return f.applyRuling(d, &n, rule(contest{
-		component: c, claim: n, earlier: earlier, newest: c.newestClaim(),
-		sender: f.group.Candidates[d.Candidate], isSameHolding: f.continuesHolding(d, false),
-	}))
+	k := &f.contest
+	k.group, k.component, k.claim, k.earlier = f.group, c, n, earlier
+	k.newest, k.isSameHolding = c.newestClaim(), f.continuesHolding(d, false)
+	return f.applyRuling(d, &n, rule(k))
 }
 
 // applyRuling opens the term of a claim, or refuses it. A refused claim is kept too, since

@@ -133,7 +133,7 @@ func (c *Component) leadershipLossSequence() uint64 {
 
 // LastEndedTerm returns the newest term that has ended, or nil.
 func (c *Component) LastEndedTerm() *Session {
-	for i := range slices.Backward(c.Sessions) {
+	for i := len(c.Sessions) - 1; i >= 0; i-- {
 		if c.Sessions[i].hadTerm() {
 			return &c.Sessions[i]
 		}

@@ -20,11 +20,11 @@ import (
 
 // contest is a claim beside the newest term.
 type contest struct {
+	group     *Group
 	component *Component
 	claim     claim
 	earlier   *claim // the holder's previous report, or nil
 	newest    claim
-	sender    *Candidate // nil if the group does not know it
 	// isSameHolding is set if the claim is the open term under other names (rule OneHolding).
 	isSameHolding bool
 	higherHeard   timestamp // for an older claim, see higherRevisionHeard
@@ -58,7 +58,7 @@ type ground struct {
 	name      string
 	overrules claimOrder
 	wait      time.Duration // for which the reports must have gone on
-	holds     func(k contest, wait time.Duration) bool
+	holds     func(k *contest, wait time.Duration) bool
 }
 
 // longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
@@ -87,7 +87,7 @@ type ruling struct {
 	persistsSince timestamp // the new value of claim.Insists
 }
 
-func rule(k contest) ruling {
+func rule(k *contest) ruling {
 	order, n := k.compare(), &k.claim
 	if order == newerClaim {
 		return ruling{}
@@ -96,8 +96,9 @@ func rule(k contest) ruling {
 		k.higherHeard = k.higherRevisionHeard()
 		n.Insists = k.persistsSince()
 	}
-	for _, g := range grounds() {
-		if g.overrules == order && g.holds(k, g.wait) {
+	table := grounds()
+	for i := range table {
+		if g := &table[i]; g.overrules == order && g.holds(k, g.wait) {
 			return ruling{isGuess: true, hasFallen: order == olderClaim}
 		}
 	}
@@ -112,55 +113,56 @@ func rule(k contest) ruling {
 	return ruling{refusal: why, isGuess: true, persistsSince: n.Insists}
 }
 
-func isLaterReport(k contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
+func isLaterReport(k *contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
 
 // hasSteadyLag tells a wrong clock from a delay: reports from a buffer arrive together, while
 // misdated ones keep their distance. A publisher with evidence is promised more, so its lag must be long too.
-func hasSteadyLag(k contest, _ time.Duration) bool {
+func hasSteadyLag(k *contest, _ time.Duration) bool {
 	if k.claim.hasEvidence() {
 		return k.isMisdated()
 	}
 	return k.earlier != nil && k.claim.keepsPaceWith(k.earlier)
 }
 
-func hasLongLag(k contest, wait time.Duration) bool {
+func hasLongLag(k *contest, wait time.Duration) bool {
 	if k.earlier == nil || k.claim.hasEvidence() {
 		return false
 	}
 	return time.Duration(k.claim.Heard-k.earlier.Heard) >= wait && min(k.claim.lag(), k.earlier.lag()) > longestDelay
 }
 
-func hasKnownSlowClock(k contest, wait time.Duration) bool {
-	if !k.mayCountAtArrival() || k.sender.Clock == nil {
+func hasKnownSlowClock(k *contest, wait time.Duration) bool {
+	if !k.mayCountAtArrival() {
 		return false
 	}
-	return k.sender.Clock.hasLag(k.claim.lag()) && k.claim.Heard.time().Sub(k.sender.Clock.HeardAt) > wait
+	clock := k.sender().Clock
+	return clock != nil && clock.hasLag(k.claim.lag()) && k.claim.Heard.time().Sub(clock.HeardAt) > wait
 }
 
 // isFromOlderClient holds for a client that would not see a refusal, and so never report again.
 // Its join has neither a principal nor a version of the rules.
-func isFromOlderClient(k contest, _ time.Duration) bool {
-	return k.mayCountAtArrival() && k.sender.mayFoldReleasedRules()
+func isFromOlderClient(k *contest, _ time.Duration) bool {
+	return k.mayCountAtArrival() && k.sender().mayFoldReleasedRules()
 }
 
 // followsHigherRevision takes a second report or a second term, so that no single event wins.
-func followsHigherRevision(k contest, _ time.Duration) bool {
+func followsHigherRevision(k *contest, _ time.Duration) bool {
 	isCorroborated := k.earlier != nil || k.claim.Follows != k.newest.Session
 	return isCorroborated && k.newest.hasHigherRevision(&k.claim) && k.component.Evidence.descends(&k.claim, k.newest.Session)
 }
 
 // newHolderPersists leaves out a holder that was deposed or has a wrong clock, which may only be slow to notice its loss.
-func newHolderPersists(k contest, wait time.Duration) bool {
+func newHolderPersists(k *contest, wait time.Duration) bool {
 	return !k.claim.HadTerm && !k.claim.isFromFuture() && !k.isMisdated() && holderPersists(k, wait)
 }
 
-func holderPersists(k contest, wait time.Duration) bool {
+func holderPersists(k *contest, wait time.Duration) bool {
 	return k.claim.Insists != 0 && time.Duration(k.claim.Heard-k.claim.Insists) >= wait
 }
 
 // revisionsRiseAnew holds for the third of rising revisions that are all reported after the
 // higher one. Short terms show a fall this way, since none lasts until its second report.
-func revisionsRiseAnew(k contest, wait time.Duration) bool {
+func revisionsRiseAnew(k *contest, wait time.Duration) bool {
 	e, third := k.component.Evidence, &k.claim
 	counts := func(n *claim) bool { return n.Insists > k.higherHeard && !n.HadTerm && !n.isFromFuture() }
 	precedes := func(n, next *claim) bool { return counts(n) && next.hasHigherRevision(n) && n.Stated < next.Stated }
@@ -197,9 +199,12 @@ func (k *contest) isMisdated() bool {
 	return k.earlier != nil && k.claim.keepsPaceWith(k.earlier) && k.claim.lag() > longestDelay
 }
 
+// sender returns nil if the group does not know the claim's candidate.
+func (k *contest) sender() *Candidate { return k.group.Candidates[k.claim.Candidate] }
+
 // mayCountAtArrival reports whether what is known of the sender may replace the time in its grant.
 func (k *contest) mayCountAtArrival() bool {
-	return k.sender != nil && !k.claim.namesPredecessor() && !k.component.Evidence.hasFallen()
+	return k.sender() != nil && !k.claim.namesPredecessor() && !k.component.Evidence.hasFallen()
 }
 
 func (n *claim) hasEvidence() bool { return n.namesPredecessor() || n.hasLock() }

@@ -238,6 +238,8 @@ type recordApplier struct {
 	lateGap    *LateGap  // see [Result.LateGap]
 
 	affectedComponents []*Component // the decision rules run again for these after the record
+
+	contest contest // that of the last grant, whose place saves the next one an allocation
 }
 
 // recordEffects has no pointers, so that it is cheap to reset for each record.
