@@ -9,7 +9,7 @@ import (
 )
 
 // A lease must count from the latest possible renewal, and a gap from the last one that is
-// certain (rule Downtime). This file has the second.
+// certain (rule Downtime). This file finds the certain one, from the heartbeats that renewals.go keeps.
 
 // provenUntil implements [view.Liveness.Proven].
 func (l *lapseTracker) provenUntil(h view.Holder) time.Time {
@@ -38,7 +38,7 @@ func (l *lapseTracker) provenUntil(h view.Holder) time.Time {
 	return byLog(proof.until)
 }
 
-// proofsPosition is the name under which shareProofs stores its time.
+// proofsPosition is the name under which shareProofs in activity.go stores its time.
 const proofsPosition = "heartbeats"
 
 func (l *lapseTracker) proofOf(h view.Holder) proof {

@@ -29,8 +29,8 @@ type proof struct {
 	incarnation    string
 	heardAt, until time.Time
 
-	// resumedAt is the first heartbeat after a break, and before the proof up to that break.
-	resumedAt, before time.Time
+	resumedAt time.Time // the first heartbeat after a break
+	before    time.Time // the proof up to that break
 }
 
 // proofOf returns the proof of an incarnation. It is zero if nothing is known.

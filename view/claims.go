@@ -36,6 +36,7 @@ type claim struct {
 	Events eventHashes `json:"events"`
 
 	// Insists is the time since which the holder persists, or reports against a higher revision.
+	// Its name is part of the released API.
 	Insists timestamp `json:"insists,omitzero"`
 	// HadTerm is set if the holding was accepted once, also under another session.
 	HadTerm bool `json:"hadTerm,omitzero"`

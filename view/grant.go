@@ -141,7 +141,7 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	k := &f.contest
 	k.group, k.component, k.claim, k.earlier = f.group, c, n, earlier
 	k.newest, k.isSameHolding = c.newestClaim(), f.continuesHolding(d, false)
-	return f.applyRuling(d, &n, rule(k))
+	return f.applyRuling(d, &n, k.decide())
 }
 
 // applyRuling opens the term of a claim, or refuses it. A refused claim is kept too, since

@@ -87,7 +87,7 @@ type ruling struct {
 	persistsSince timestamp // the new value of claim.Insists
 }
 
-func rule(k *contest) ruling {
+func (k *contest) decide() ruling {
 	order, n := k.compare(), &k.claim
 	if order == newerClaim {
 		return ruling{}

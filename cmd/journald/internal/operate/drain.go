@@ -22,6 +22,7 @@ import (
 
 // drainCommand gives the orders of a drain: in each group an exclusion, and then a transfer of
 // each component that the candidate leads. It keeps no state, so it can simply be repeated.
+// It also runs `include --host`, see drainhost.go.
 type drainCommand struct {
 	operatorCommand // has the flags that all steps share
 	host            string
@@ -45,8 +46,8 @@ type drainStep struct {
 func newDrain(r *cli.Remote) *cobra.Command {
 	d := &drainCommand{operatorCommand: operatorCommand{Remote: r, kind: "drain"}}
 	c := d.newCommand(1, "drain CANDIDATE|--host NAME --reason TEXT", "Exclude a candidate or a host, and move all that it leads",
-		"Exclude a candidate in each group that has it, and transfer each component that it leads. The steps go to standard "+
-			"error, and --timeout limits each, beyond the time that the leader needs to stop. "+
+		"Exclude a candidate in each group that has it, and transfer each component that it leads. Progress goes to standard "+
+			"error, and --timeout limits each step, beyond the time that the leader needs to stop. "+
 			"The exit code is 0 only if it leads nothing in the end. After an approval or "+
 			"a failure, repeat the command. `journald include` undoes the exclusion.\n\n"+
 			"With --off you testify that the host is powered off, and its managed terms end without a wait for their lease. "+
