@@ -10,6 +10,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // ObservedLock is the last known state of an election lock, such as a
@@ -182,7 +183,10 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 // its observed lock. The text is empty until it has lasted for driftTimeout.
 func (d *decider) describeLockMismatch() (text string, differs bool) {
 	c, l := d.component, d.component.observedLock()
-	if l == nil || l.matchesTermHolder(c) {
+	if l == nil {
+		return "", d.awaitsForgottenLock()
+	}
+	if l.matchesTermHolder(c) {
 		return "", false
 	}
 
@@ -203,4 +207,12 @@ func (d *decider) describeLockMismatch() (text string, differs bool) {
 	}
 	return fmt.Sprintf("%s holds the lock in %s, but the service has published %s as its leader",
 		holder, l.Observer, leader), true
+}
+
+// awaitsForgottenLock reports whether the alert PublishedDrift may be about a lock that a
+// takeover has forgotten, and that its observer has yet to report again.
+func (d *decider) awaitsForgottenLock() bool {
+	g := d.group
+	return g.has(feature.SignsOfLife) && g.Policy.Election != policy.Managed &&
+		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.Since.Add(driftTimeout))
 }

@@ -11,6 +11,12 @@ steps:
   - expect:  {alerts: []}
   - advance: 20s
   - expect:  {alerts: [PublishedDrift], view: {web: {candidate: a}}}
+  - projector: restart  # which forgets the lock, but resolves nothing
+  - advance: 10s
+  - expect:  {alerts: [PublishedDrift]}
+  - watch:   {component: web, observer: kubernetes, entry: {session: L2, candidate: b_f00d, address: ""}}
+  - advance: 2m
+  - expect:  {alerts: [PublishedDrift], decisions: []}
   - revoke:  {component: web, session: S1, reason: lost}
   - grant:   {component: web, candidate: b, session: S2}
   - confirm: {component: web, session: S2, address: "http://b"}
