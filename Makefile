@@ -130,6 +130,7 @@ lint: compat types lint-examples crossvet ### check style, types, layers and for
 	go -C kube mod tidy -diff -modfile=newest.mod
 	go -C tools/release mod tidy -diff
 	go -C test/chaos/cmd/locker mod tidy -diff
+	go -C test/integrations/clients/cmd/cloudevents mod tidy -diff
 	go -C test/bench/failover/cmd/etcd mod tidy -diff
 	bash -n .ci/run
 	bash -n .ci/install
@@ -179,7 +180,8 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 
 .PHONY: interop
 interop: testenv releases ## run every case with Curator, Flink, Druid, Patroni and Keycloak, in three hours; CI has the short ones
-	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe ./test/faults/run
+	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe \
+		./test/integrations/clients ./test/faults/run ./projector/conformance
 	JOURNALD_INTEROP=1 CGO_ENABLED=0 go test -tags servers,faults,interop -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
 	JOURNALD_MODFILE=go.mod CGO_ENABLED=0 go test -tags servers,faults -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime
 

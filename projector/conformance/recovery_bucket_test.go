@@ -15,9 +15,9 @@ import (
 )
 
 // The race detector would report NATS itself, whose direct get reads the options without a lock during a reload.
-func TestRecoveryOfTheBucket(t *testing.T) { eachSize(t, recoverOfTheBucket) }
+func TestRecoveryOfTheBucket(t *testing.T) { eachSize(t, recoverInTheBucket) }
 
-func recoverOfTheBucket(t *testing.T, start func(backend) *site) {
+func recoverInTheBucket(t *testing.T, start func(backend) *site) {
 	b := &bucket{T: t}
 	b.server, b.url = natsenv.Server(t, func(o *server.Options) {
 		o.Users, o.NoAuthUser = []*server.User{{Username: "tenant"}}, "tenant"
