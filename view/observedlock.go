@@ -214,5 +214,5 @@ func (d *decider) describeLockMismatch() (text string, differs bool) {
 func (d *decider) awaitsForgottenLock() bool {
 	g := d.group
 	return g.has(feature.SignsOfLife) && g.Policy.Election != policy.Managed &&
-		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.Since.Add(driftTimeout))
+		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.ResumedAt.Add(driftTimeout))
 }

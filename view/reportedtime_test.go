@@ -136,3 +136,20 @@ func TestRenamedTermMatchesItsLock(t *testing.T) {
 	l.add("observer/kubernetes", 0, &journal.Watch{Target: "kubernetes", Entry: &journal.LeaderInfo{Candidate: "pod-2_xyz", Session: "lock"}})
 	require.Empty(t, l.Decide(l.now.Add(2*time.Minute), view.Liveness{}, neverBusy))
 }
+
+// A takeover forgets the lock, which resolves nothing (rule LockComparison).
+func TestLockMismatchOutlastsATakeover(t *testing.T) {
+	l := newVacantLock(t)
+	l.add("candidate/a", 0, &journal.Grant{Candidate: "a", Session: "own"})
+	l.add("candidate/a", 0, &journal.Confirm{Candidate: "a", Session: "own", Address: "a", Attempt: 1})
+	l.add("observer/kubernetes", 0, &journal.Watch{Target: "kubernetes", Entry: &journal.LeaderInfo{Candidate: "b", Session: "lock"}})
+	l.now = l.now.Add(2 * time.Minute)
+	alert := l.Decide(l.now, view.Liveness{}, neverBusy)[0]
+	require.Equal(t, "PublishedDrift", alert.Data[0].(*journal.Alert).Name)
+	l.Apply(&journal.Record{Sequence: l.Sequence() + 1, Time: l.now, Event: alert.Events("projector/p", 1, l.now)[0]})
+
+	l.add("projector/q", 0, &journal.Takeover{Instance: "q", Rules: view.Rules})
+	live := view.Liveness{ResumedAt: l.now}
+	require.Empty(t, l.Decide(l.now.Add(50*time.Second), live, neverBusy))
+	require.IsType(t, &journal.Clear{}, l.Decide(l.now.Add(time.Minute), live, neverBusy)[0].Data[0], "no observer is left")
+}
