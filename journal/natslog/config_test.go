@@ -1,6 +1,7 @@
 package natslog
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 )
@@ -192,4 +194,24 @@ func TestEvaluateSync(t *testing.T) {
 	d, err = checkFsyncSettings([]string{"n1", "n2", "n3"}, answers)
 	require.NoError(t, err)
 	require.Equal(t, Durability{false, "not verified: no answer to the system account from n3"}, d)
+}
+
+type guardFunc func(context.Context) error
+
+func (f guardFunc) MayCreateJournal(ctx context.Context) error { return f(ctx) }
+
+// On a slow disk a creation can outlast its attempt, and end in the middle of the next one.
+func TestLateCreationOfTheStream(t *testing.T) {
+	opts := embedded(t.TempDir())
+	opts.Guard = guardFunc(func(ctx context.Context) error {
+		nc, err := nats.Connect("", nats.InProcessServer(opts.Server), opts.Server.User())
+		require.NoError(t, err)
+		defer nc.Close()
+		js, err := jetstream.New(nc)
+		require.NoError(t, err)
+		_, err = js.CreateStream(ctx, (&Options{Replicas: 1, MaxBytes: storesize.DefaultJournal(testMaxStore)}).streamConfig())
+		return err
+	})
+	_, err := open(t, opts).Append(t.Context(), confirms("a", 1)...)
+	require.NoError(t, err)
 }

@@ -25,6 +25,11 @@ func (l *Log) createWithIdentity(ctx context.Context, config jetstream.StreamCon
 	if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
 		return nil, errCreatedMeanwhile
 	}
+	if natsconn.IsFull(err) { // a slow earlier attempt may have taken the room
+		if s, lookupErr := l.js.Stream(ctx, Name); lookupErr == nil {
+			return s, nil
+		}
+	}
 	if l.opts.Server == nil {
 		err = natsconn.ExplainShortage(err, config.Storage)
 	}
