@@ -61,6 +61,13 @@ func TestExpiredLeaseStaysExpired(t *testing.T) {
 	require.True(t, test.removeTerm(term))
 }
 
+func TestLeaderThatAnOutageStoppedKeepsItsPace(t *testing.T) {
+	test := newLeaseTest(t)
+	require.Equal(t, 7500*time.Millisecond, test.timeToNextRenewal())
+	test.isHolder.Store(true)
+	require.Equal(t, 3*time.Second, test.timeToNextRenewal())
+}
+
 // The bucket was lost, and journald wrote a tombstone with the revision that
 // the candidate expects. The renewal overwrites the tombstone. The candidate
 // must not start a term that was granted before it has joined again. Found by

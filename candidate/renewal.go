@@ -120,11 +120,15 @@ func (l *lease) timeToNextRenewal() time.Duration {
 		return l.retryInterval()
 	case l.heartbeat.Lease == 0:
 		return l.renewInterval
-	case len(l.terms) > 0:
+	case l.isOrWasJustHolder():
 		return max(policy.HolderInterval(l.renewInterval), minRenewInterval)
 	}
 	return l.renewInterval / 2 * 3
 }
+
+// isOrWasJustHolder also holds if an outage has stopped the work. That candidate is about to be elected
+// again, and only a renewal would show it that its instance hangs. The caller must hold l.mu.
+func (l *lease) isOrWasJustHolder() bool { return len(l.terms) > 0 || l.isHolder.Load() }
 
 // timeToRenewalOfNewHolder returns the wait of a standby that was granted a term.
 func (l *lease) timeToRenewalOfNewHolder() time.Duration {
@@ -219,7 +223,7 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 // The caller must hold l.mu.
 func (l *lease) retryInterval() time.Duration {
 	longest := time.Second
-	if len(l.terms) > 0 || l.isHolder.Load() {
+	if l.isOrWasJustHolder() {
 		longest = holderRetryWait
 	}
 	return max(min(l.renewInterval/4, longest), minRenewInterval)
