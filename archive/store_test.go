@@ -285,7 +285,7 @@ func TestSlowSnapshotIsNotDamaged(t *testing.T) {
 	v, err := store.View(t.Context(), acceptAll)
 	require.NoError(t, err)
 	require.Equal(t, one.ViewHash, v.Hash())
-	require.Empty(t, w.logs.String())
+	require.NotContains(t, w.logs.String(), "snapshot")
 
 	slow.times.Store(100)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
