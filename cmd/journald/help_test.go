@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 // everyCommand calls fn for each command and subcommand.
@@ -55,38 +56,41 @@ func TestMissingArguments(t *testing.T) {
 
 // Each question in the help of journald is answered by the command beside it.
 func TestExamplesInHelp(t *testing.T) {
-	t.Parallel()
-	s := sealedJournal(t, "--data", t.TempDir())
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "other.yaml"), []byte("leaderlessAfter: 1h\n"), 0o600))
-	s.must("checkpoint", "--save", filepath.Join(dir, "kept.note"))
-	own := strings.NewReplacer("2026-08-01T03:12:00Z", time.Now().UTC().Format(time.RFC3339Nano), "1204", "3",
-		"kept.note", filepath.Join(dir, "kept.note"), "other.yaml", filepath.Join(dir, "other.yaml"))
-	s.must("publish", "revoke", "demo/web", "session=S1", "reason=lost")
-	s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2", "--wait", "applied")
+	virtual.Test(t, func(t *testing.T) {
+		s := sealedJournal(t, "--data", t.TempDir())
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "other.yaml"), []byte("leaderlessAfter: 1h\n"), 0o600))
+		s.must("checkpoint", "--save", filepath.Join(dir, "kept.note"))
+		own := strings.NewReplacer("2026-08-01T03:12:00Z", time.Now().UTC().Format(time.RFC3339Nano), "1204", "3",
+			"kept.note", filepath.Join(dir, "kept.note"), "other.yaml", filepath.Join(dir, "other.yaml"))
+		virtual.Advance(time.Second)
+		s.must("publish", "revoke", "demo/web", "session=S1", "reason=lost")
+		virtual.Advance(time.Second)
+		s.must("publish", "grant", "demo/web", "candidate=web-2", "session=S2", "--wait", "applied")
 
-	answers := map[string]struct {
-		code int
-		says string
-	}{
-		"who leads?":                   {cli.ExitOK, `demo/web granted web-2`},
-		"who led then?":                {cli.ExitOK, `demo/web confirmed web-1`},
-		"why?":                         {cli.ExitOK, `^web-2 was elected at .* web-1 lost its lease at `},
-		"was there always a leader?":   {cli.ExitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
-		"is this record unchanged?":    {cli.ExitOK, `^Record 3 is unchanged`},
-		"is the journal unchanged?":    {cli.ExitOK, ``},
-		"what if the policy differed?": {cli.ExitOK, ``},
-	}
-	help := s.must("--help")
-	for _, example := range regexp.MustCompile(`(?m)^  journald (.*\S)  +(\S.*\?)$`).FindAllStringSubmatch(help, -1) {
-		want, known := answers[example[2]]
-		require.True(t, known, "nobody tries %q", example[0])
-		delete(answers, example[2])
-		r := s.run(strings.Fields(own.Replace(example[1]))...)
-		require.Equal(t, want.code, r.code, "%s: %s", example[0], r.out+r.err)
-		require.Regexp(t, want.says, cli.OneLine(r.out), example[0])
-	}
-	require.Empty(t, answers, "help does not say how to ask")
+		answers := map[string]struct {
+			code int
+			says string
+		}{
+			"who leads?":                   {cli.ExitOK, `demo/web granted web-2`},
+			"who led then?":                {cli.ExitOK, `demo/web confirmed web-1`},
+			"why?":                         {cli.ExitOK, `^web-2 was elected at .* web-1 lost its lease at `},
+			"was there always a leader?":   {cli.ExitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
+			"is this record unchanged?":    {cli.ExitOK, `^Record 3 is unchanged`},
+			"is the journal unchanged?":    {cli.ExitOK, ``},
+			"what if the policy differed?": {cli.ExitOK, ``},
+		}
+		help := s.must("--help")
+		for _, example := range regexp.MustCompile(`(?m)^  journald (.*\S)  +(\S.*\?)$`).FindAllStringSubmatch(help, -1) {
+			want, known := answers[example[2]]
+			require.True(t, known, "nobody tries %q", example[0])
+			delete(answers, example[2])
+			r := s.run(strings.Fields(own.Replace(example[1]))...)
+			require.Equal(t, want.code, r.code, "%s: %s", example[0], r.out+r.err)
+			require.Regexp(t, want.says, cli.OneLine(r.out), example[0])
+		}
+		require.Empty(t, answers, "help does not say how to ask")
+	})
 }
 
 func TestWrapText(t *testing.T) {
