@@ -80,6 +80,7 @@ func TestRotationCostsNoLease(t *testing.T) {
 			// Over HTTP the agent may connect again before any request is refused.
 			sign := map[string]string{"HTTP": "credentials read again", "NATS": "the certificate is no longer trusted"}[protocol]
 			wait.Until(t, "the certificate is distrusted", func() bool { return strings.Contains(n.log.String(), sign) }, n.log)
+			wait.Until(t, "the server's new certificate is in use", func() bool { return n.run("get", "groups").code == cli.ExitOK }, n.log)
 
 			// On a busy machine the check may time out, which costs no lease.
 			require.Regexp(t, `g/web +(confirmed|unhealthy) +a `, n.must("get", "leaders", "g/web"))
