@@ -119,6 +119,7 @@ func TestOutputsAgreeOnDowntime(t *testing.T) {
 		virtual.Run(t, name, func(t *testing.T) {
 			p := newPast(t)
 			history(p)
+			virtual.Advance(time.Second) // a journal covers no time until its first record is past
 			since, until := p.start.Add(10*time.Second), p.start.Add(28*time.Second)
 
 			var terms []api.Term
