@@ -20,6 +20,8 @@ func TestYieldRules(t *testing.T) {
 	const (
 		excludedWins = "policy; " + healthyPair + "join c; exclude a; grant a S1; confirm; "
 		blocked      = aLeads + "health b fail; health a fail; decide; "
+		restarted    = blocked + "join a incarnation=i2; "
+		silenceFails = "policy health.silentLeader=yield; "
 		oneYieldUsed = "health a fail; decide; revoke; health a pass; wait 60s; "
 		unfitWins    = "health b fail; grant b S2; confirm; "
 	)
@@ -47,6 +49,17 @@ func TestYieldRules(t *testing.T) {
 		{"YieldBlocked: ends if only a pause is left", blocked + "pause; health b pass", "clear YieldBlocked"},
 		{"YieldBlocked: not so by the first rules", "takeover 1; " + blocked + "pause; health b pass", ""},
 		{"YieldBlocked: lasts in a pause without a standby", blocked + "pause", ""},
+		{"YieldBlocked: lasts while the leader is silent", blocked + "silent a; decide; wait 90s", ""},
+		{"YieldBlocked: lasts while silence is the failure", silenceFails + "join a; join b; health b fail; grant a S1; silent a; decide", ""},
+		{"YieldBlocked: outlasts a restart", restarted + "wait 89s", ""},
+		{"YieldBlocked: also in a pause", blocked + "pause; join a incarnation=i2; health b pass", ""},
+		{"YieldBlocked: not so by older rules", "takeover 6; " + restarted, "clear YieldBlocked"},
+		{"YieldBlocked: ends if the new process has no checks", restarted + "wait 90s", "clear YieldBlocked"},
+		{"HealthYield: not when the standby recovers first", blocked + "health b pass", ""},
+		{"HealthYield: not so by older rules", "takeover 6; " + blocked + "health b pass", "yield b, clear YieldBlocked"},
+		{"HealthYield: when the leader fails again", blocked + "health b pass; health a fail", "yield b, clear YieldBlocked"},
+		{"HealthYield: or falls silent", blocked + "health b pass; silent a", "stale, yield b, clear YieldBlocked"},
+		{"HealthYield: or was silent", blocked + "silent a; decide; health b pass", "yield b, clear YieldBlocked"},
 		{"YieldIgnored: not after a release", aLeads + "transfer b; decide; release; wait 75s", ""},
 		{"YieldIgnored: not after an expiry", aIsElected + "transfer b; decide; pause; wait 30s; expired a", ""},
 		{
@@ -56,6 +69,33 @@ func TestYieldRules(t *testing.T) {
 		{"YieldIgnored: ends without a yield", aLeads + "transfer b; alert YieldIgnored; pause", "clear YieldIgnored"},
 		{"YieldIgnored: ends without a term", aLeads + "revoke; alert YieldIgnored", "clear YieldIgnored"},
 	})
+}
+
+func TestYieldRecordsNeedTheirTerm(t *testing.T) {
+	for lines, isTold := range map[string]bool{
+		aLeads + "yield b":                        true,
+		aLeads + "yield b basis=1":                false,
+		aLeads + "yield b session=S0":             false,
+		aLeads + "revoke; yield b session=S1":     false,
+		aLeads + "yield b session=S1 projector=9": false,
+	} {
+		term := playScript(t, lines).web().Term
+		require.Equal(t, isTold, term != nil && term.Yield != nil, lines)
+	}
+}
+
+// Rule YieldBlocked: only these yields count against maxYields.
+func TestYieldRateLimit(t *testing.T) {
+	const unfitWins = healthyPair + "health b fail; grant b S1; confirm; "
+	for lines, want := range map[string]int{
+		aLeads + "health a fail; decide":                  1,
+		aLeads + "yield b balances=true":                  0,
+		"takeover 2; " + aLeads + "yield b balances=true": 1,
+		"policy; " + unfitWins + "decide":                 0,
+		byLock + unfitWins + "decide":                     1,
+	} {
+		require.Len(t, playScript(t, lines).web().Handover.Yields, want, lines)
+	}
 }
 
 // Rule SignOfLife.

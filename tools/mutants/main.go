@@ -37,7 +37,7 @@ func areas() []area {
 	return []area{
 		{"order", "view", `^(termorder|grant|claims|packedclaim|earlyconfirm)\.go$`,
 			`Stories/^(order-|order$|terms|confirms)|LimitOf|OlderRules|LateReports|RepeatedGrant|Evidence|ReleasedFold`},
-		{"yields", "view", `^yields\.go$`, `Stories/^(yields|orders|silence|managed)|IgnoredYield|MustYield|YieldR|YieldWaits`},
+		{"yields", "view", `^yields\.go$`, `Stories/^(yields|orders|silence|managed|decisions)|IgnoredYield|MustYield|YieldR|YieldWaits`},
 		{"elections", "view", `^elections\.go$`, `Stories/managed|ElectedSession|^TestElection|FirstElection|LockDelay`},
 		{"tracker", "internal/tracker", `\.go$`, `.`},
 		{"writer", "projector", `^(writer|backoff)\.go$`,
