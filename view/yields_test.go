@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -50,6 +51,7 @@ func TestYieldRules(t *testing.T) {
 		{"YieldBlocked: not so by the first rules", "takeover 1; " + blocked + "pause; health b pass", ""},
 		{"YieldBlocked: lasts in a pause without a standby", blocked + "pause", ""},
 		{"YieldBlocked: lasts while the leader is silent", blocked + "silent a; decide; wait 90s", ""},
+		{"YieldBlocked: no longer by older rules", "takeover 6; " + blocked + "silent a", "stale, clear YieldBlocked"},
 		{"YieldBlocked: lasts while silence is the failure", silenceFails + "join a; join b; health b fail; grant a S1; silent a; decide", ""},
 		{"YieldBlocked: outlasts a restart", restarted + "wait 89s", ""},
 		{"YieldBlocked: also in a pause", blocked + "pause; join a incarnation=i2; health b pass", ""},
@@ -82,6 +84,15 @@ func TestYieldRecordsNeedTheirTerm(t *testing.T) {
 		term := playScript(t, lines).web().Term
 		require.Equal(t, isTold, term != nil && term.Yield != nil, lines)
 	}
+}
+
+// The transfer that asked for it has not raised the version either.
+func TestYieldReplacingAnotherKeepsTheVersion(t *testing.T) {
+	s := playScript(t, aLeads+"join c; transfer b; decide; wait 75s; decide; transfer c")
+	before := s.group().Version
+	require.NoError(t, s.Play(fmt.Sprintf("yield c cause=[%d]", s.View.Sequence())))
+	require.Equal(t, "c", s.web().Term.Yield.To)
+	require.Equal(t, before, s.group().Version)
 }
 
 // Rule YieldBlocked: only these yields count against maxYields.
@@ -123,6 +134,7 @@ func TestMustYield(t *testing.T) {
 		aIsElected + "health a fail; decide; health a pass": true,
 		aIsElected + "health a fail; decide; release":       false,
 		aIsElected + "transfer b; decide":                   false,
+		aIsElected + "yield b balances=true":                false,
 		aIsElected + "transfer b; decide; health a fail":    true,
 		aIsElected + "transfer b force=true; decide":        true,
 		"join b; grant stranger S1; transfer b; decide":     true,
