@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/hung"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/sse"
 	"github.com/leadership-journal/journald/journal"
@@ -20,8 +21,8 @@ import (
 )
 
 const (
-	// keepAliveEvery is the longest time between two of journald's comments.
-	keepAliveEvery = 5 * time.Second
+	// keepAliveGrace is how late a comment may be before the server is probed.
+	keepAliveGrace = 300 * time.Millisecond
 	// defaultStreamTimeout is the time without any data after which a stream is
 	// considered broken.
 	defaultStreamTimeout = 12 * time.Second
@@ -72,6 +73,10 @@ func (c *httpClient) Follow(
 		if f.holdsLease {
 			failures = min(failures, holderDoublings)
 		}
+		if errors.Is(err, hung.ErrHung) {
+			index = int(c.preferredServer.Load()) - 1 // that one has just answered
+			continue
+		}
 		backoff(callCtx, failures)
 	}
 }
@@ -116,6 +121,9 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 	defer stop()
 
 	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {api.Changes}}
+	if len(f.client.servers) > 1 {
+		header.Add("Prefer", api.QuickKeepAlive) // an older server reads only the first line
+	}
 	if f.notified {
 		// The server may not have this record yet. Then it waits for
 		// it, or responds with 503.
@@ -136,9 +144,13 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 	}
 	f.everConnected = true
 
+	keepAliveEvery := api.KeepAliveInterval
+	if response.Header.Get("Preference-Applied") == api.QuickKeepAlive {
+		keepAliveEvery = api.QuickKeepAliveInterval
+	}
 	events := sse.NewReader(response.Body, func() {
 		idleTimer.Reset(f.client.streamTimeout)
-		overdue.Reset(keepAliveEvery + overdueAfter)
+		overdue.Reset(keepAliveEvery + keepAliveGrace)
 	})
 	for {
 		e, err := events.Next()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
@@ -48,7 +49,7 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 			foldErr = timeline.Add(r)
 			hasRecords = hasRecords || foldErr == nil
 		}
-		if foldErr == nil && time.Since(flushedAt) > keepAliveInterval {
+		if foldErr == nil && time.Since(flushedAt) > api.KeepAliveInterval {
 			foldErr, flushedAt = s.keepAlive(out), time.Now()
 		}
 		return foldErr == nil

@@ -24,11 +24,8 @@ type Sink interface {
 	KeepAlive() error
 }
 
-// keepAliveInterval is the time between two calls of [Sink.KeepAlive].
-const keepAliveInterval = 5 * time.Second
-
-// nextKeepAlive returns the wait for the next one, which many watches share.
-func nextKeepAlive() time.Duration { return sleep.Aligned(keepAliveInterval, time.Second) }
+// nextKeepAlive returns the wait for the next call of [Sink.KeepAlive], which many watches share.
+func nextKeepAlive(interval time.Duration) time.Duration { return sleep.Aligned(interval, time.Second) }
 
 // ErrDisconnected means that the receiver has disconnected, or accepts nothing.
 var ErrDisconnected = errors.New("the client has disconnected")

@@ -13,10 +13,15 @@ import (
 // A standing with manyTerms is looked at again only after pausePerTerm for each of them.
 const manyTerms, pausePerTerm = 100, 20 * time.Microsecond
 
+// CandidateWatch is what the watcher of a candidate prefers.
+type CandidateWatch struct {
+	OnlyChanges    bool // a state after the first leaves out the terms that are as before
+	KeepAliveEvery time.Duration
+}
+
 // WatchCandidate sends the state of a candidate, and then each change, until ctx
-// ends, out fails, or the journal is unreachable. With wantsChanges, a state after
-// the first leaves out the terms that are as before.
-func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate string, wantsChanges bool) {
+// ends, out fails, or the journal is unreachable.
+func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate string, w CandidateWatch) {
 	var subscriber *candidateSubscriber
 	var lastSent standing.Candidate
 	s.opts.Projector.Read(func(v *view.View) {
@@ -32,7 +37,7 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 	}
 
 	var comparedAt time.Time
-	keepAlive := time.NewTimer(nextKeepAlive())
+	keepAlive := time.NewTimer(nextKeepAlive(w.KeepAliveEvery))
 	defer keepAlive.Stop()
 	for {
 		select {
@@ -49,7 +54,7 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 				continue
 			}
 			name, state := "", any(&current)
-			if wantsChanges {
+			if w.OnlyChanges {
 				name, state = api.Changes, new(standing.Diff(lastSent, current))
 			}
 			if addJSON(out, name, current.Sequence, state) != nil || out.Flush() != nil {
@@ -57,7 +62,7 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 			}
 			lastSent = current
 		case <-keepAlive.C:
-			keepAlive.Reset(nextKeepAlive())
+			keepAlive.Reset(nextKeepAlive(w.KeepAliveEvery))
 			if s.keepAlive(out) != nil {
 				return
 			}

@@ -22,7 +22,7 @@ func (s *Service) WatchLeader(ctx context.Context, out Sink, key Key) {
 	defer s.leaderTopics.unsubscribe(key)
 	s.refreshLeader(key, topic)
 
-	keepAlive := time.NewTimer(nextKeepAlive())
+	keepAlive := time.NewTimer(nextKeepAlive(api.KeepAliveInterval))
 	defer keepAlive.Stop()
 	changed, err := s.leaderTopics.send(topic, out)
 	for err == nil {
@@ -30,7 +30,7 @@ func (s *Service) WatchLeader(ctx context.Context, out Sink, key Key) {
 		case <-changed:
 			changed, err = s.leaderTopics.send(topic, out)
 		case <-keepAlive.C:
-			keepAlive.Reset(nextKeepAlive())
+			keepAlive.Reset(nextKeepAlive(api.KeepAliveInterval))
 			s.refreshLeader(key, topic)
 			err = s.keepAlive(out)
 		case <-ctx.Done():
