@@ -60,7 +60,7 @@ type Remote struct {
 	// These are set by the first request, which reduces server to one URL.
 	serverOnce sync.Once
 	serverErr  error
-	servers    string // server as it was before
+	servers    []string // the list that Server was before
 
 	passiveOnce sync.Once // for the note about a passive copy
 
@@ -171,9 +171,8 @@ func (r *Remote) explainPath(err error) error {
 func (r *Remote) Request(
 	ctx context.Context, method, path string, body []byte,
 ) (*http.Request, error) {
-	r.serverOnce.Do(func() { r.serverErr = r.chooseServer(ctx) })
-	if r.serverErr != nil {
-		return nil, r.serverErr
+	if err := r.chooseServerOnce(ctx); err != nil {
+		return nil, err
 	}
 
 	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(r.Server, "/")+path,

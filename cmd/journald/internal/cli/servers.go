@@ -1,17 +1,19 @@
 package cli
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/hung"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 )
@@ -23,8 +25,10 @@ const probeTimeout = 2 * time.Second
 // ready, or else the first that answers. All requests of a command go to that
 // one, so its answers fit together, and no order is sent twice.
 func (r *Remote) chooseServer(ctx context.Context) error {
-	r.servers = cmp.Or(r.servers, r.Server)
-	servers := strings.Split(r.servers, ",")
+	if r.servers == nil {
+		r.servers = strings.Split(r.Server, ",")
+	}
+	servers := r.servers
 	for i := range servers {
 		servers[i] = strings.TrimSpace(servers[i])
 		if err := checkServer(servers[i]); err != nil {
@@ -57,6 +61,37 @@ func (r *Remote) chooseServer(ctx context.Context) error {
 // ChooseServerAgain makes the next request choose from the list again. No request
 // may be under way.
 func (r *Remote) ChooseServerAgain() { r.serverOnce = sync.Once{} }
+
+// UnlessHung makes requests that only read. If their server hangs, it ends them, goes on to one of
+// the list that answers, and returns [hung.ErrHung].
+func (r *Remote) UnlessHung(ctx context.Context, read func(context.Context) error) error {
+	if err := r.chooseServerOnce(ctx); err != nil {
+		return err
+	}
+	client, err := r.HTTPClient()
+	if err != nil {
+		return err
+	}
+	list, answering := slices.Clone(r.servers), make(chan string, 1)
+	servers := hung.Servers{
+		Count:  len(list),
+		Probe:  func(ctx context.Context, i int) bool { return Readiness(ctx, client, list[i], probeTimeout) != 0 },
+		Prefer: func(i int) { answering <- list[i] },
+	}
+	guarded, _, stop := servers.Guard(ctx, slices.Index(list, r.Server))
+	defer stop()
+	err = read(guarded)
+	if err == nil || !errors.Is(context.Cause(guarded), hung.ErrHung) {
+		return err
+	}
+	r.Server = <-answering
+	return hung.ErrHung
+}
+
+func (r *Remote) chooseServerOnce(ctx context.Context) error {
+	r.serverOnce.Do(func() { r.serverErr = r.chooseServer(ctx) })
+	return r.serverErr
+}
 
 // Readiness returns the status code of a server's /readyz, or 0 without an
 // answer.

@@ -11,6 +11,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/hung"
+	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/sse"
 )
 
@@ -54,7 +56,18 @@ func (r *Remote) WatchRecords(
 		return onConnect()
 	}
 	for {
-		err := r.watchOnce(ctx, query, &last, connected, onRecord)
+		var err error
+		if r.MayChangeServer {
+			err = r.UnlessHung(ctx, func(ctx context.Context) error {
+				return r.watchOnce(ctx, query, &last, connected, onRecord)
+			})
+		} else {
+			err = r.watchOnce(ctx, query, &last, connected, onRecord)
+		}
+		if errors.Is(err, hung.ErrHung) {
+			fmt.Fprintf(r.Err, "The server has stopped answering, going on with %s.\n", redact.Servers(r.Server))
+			continue
+		}
 		// A server that is unreachable from the start is an error. One that
 		// goes away later may just be restarting, so keep trying.
 		if everConnected && ExitCode(ctx, err) == ExitUnreachable && !errors.Is(err, errStreamEnded) {

@@ -59,6 +59,7 @@ func (w *eventWatch) stream(ctx context.Context) error {
 		onConnect = func() error { return w.printMissed(ctx) }
 	}
 
+	w.command.MayChangeServer = true
 	query := cli.FilterQuery(w.group, w.component, w.command.kind)
 	err := w.command.WatchRecords(streamCtx, query, w.lastSequence, onConnect, w.printRecord)
 	if errors.Is(context.Cause(streamCtx), errWatchComplete) {

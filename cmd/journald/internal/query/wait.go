@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/hung"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal/words"
 )
@@ -65,7 +66,11 @@ func (w *waitCommand) run(ctx context.Context) error {
 	defer cancel()
 	missing := "the server has not answered"
 	for {
-		row, err := w.read(limited)
+		var row *api.ComponentRow
+		err := w.UnlessHung(limited, func(ctx context.Context) (err error) {
+			row, err = w.read(ctx)
+			return err
+		})
 		pause := waitErrorPause
 		switch code := cli.ExitCode(ctx, err); {
 		case err == nil && w.isLed(row):
@@ -74,6 +79,8 @@ func (w *waitCommand) run(ctx context.Context) error {
 		case err == nil:
 			missing, pause = fmt.Sprintf("its state is %s, and its holder %s", row.DisplayState(), orNone(holderText(row))), waitPause
 		case limited.Err() != nil:
+		case errors.Is(err, hung.ErrHung):
+			pause = 0
 		case errors.Is(err, cli.ErrNotAComponent):
 			missing = "no component has this name"
 		case cli.IsUnknownName(err):
