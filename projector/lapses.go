@@ -22,8 +22,8 @@ import (
 //	the holder reports its stop after its lease       lapsesBefore
 //	a leader of an external election was killed       lapsesOfKilled
 //
-// The date is the last heartbeat that proves the holder to have run, see proofs.go. Without one it is the
-// latest possible renewal (dateLapse in view/lapse.go), or for a late stop the stored proof or the term's start.
+// The date is the last heartbeat that proves the holder to have run, see proofs.go. For an ended lease, dateLapse
+// in view/lapse.go may prefer the latest possible renewal. A late stop without a proof gets the stored one, or the term's start.
 
 const (
 	lapseInterval = 500 * time.Millisecond

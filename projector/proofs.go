@@ -14,26 +14,29 @@ import (
 // provenUntil implements [view.Liveness.Proven].
 func (l *lapseTracker) provenUntil(h view.Holder) time.Time {
 	proof, g := l.proofOf(h), l.view.Group(h.Group)
-	before := l.allProvenUntil // later if only this instance has missed the renewals
-	if len(l.view.ClockSteps()) > 0 && before.After(l.clock.log) {
-		before = time.Time{} // it is by the clock before a step
+	earlier := l.allProvenUntil // a proof from before this instance's unbroken row of renewals
+	if len(l.view.ClockSteps()) > 0 && earlier.After(l.clock.log) {
+		earlier = time.Time{} // it is by the clock before a step
 	}
 	if g == nil || g.Policy.Election != policy.Managed {
-		before, proof.before = time.Time{}, time.Time{} // these are about leases
+		earlier, proof.before = time.Time{}, time.Time{} // these are about leases
 	}
 	if proof.until.IsZero() {
-		return before
+		return earlier
 	}
 
 	byLog := l.clock.toLog
-	if !proof.before.IsZero() && byLog(proof.before).After(before) {
-		before = byLog(proof.before)
+	if !proof.before.IsZero() && byLog(proof.before).After(earlier) {
+		earlier = byLog(proof.before)
+	}
+	if earlier.IsZero() {
+		return byLog(proof.until)
 	}
 	// After a break of more than a lease the holder has stopped its work, although it
 	// renews again. It gets a lease to report that.
 	lease := time.Duration(g.Policy.Lease.Duration)
-	if !before.IsZero() && byLog(proof.resumedAt).Sub(before) > lease && proof.until.Sub(proof.resumedAt) < lease {
-		return before
+	if byLog(proof.resumedAt).Sub(earlier) > lease && proof.until.Sub(proof.resumedAt) < lease {
+		return earlier
 	}
 	return byLog(proof.until)
 }

@@ -35,8 +35,8 @@ type claim struct {
 	// with each delivery, so only its id shows that it is repeated.
 	Events eventHashes `json:"events"`
 
-	// Insists is the time since which the holder persists, or reports against a higher revision.
-	// Its name is part of the released API.
+	// Insists is the time since which the sender persists in reporting against a higher revision.
+	// The rules call it persistsSince, but this name is part of the released API.
 	Insists timestamp `json:"insists,omitzero"`
 	// HadTerm is set if the holding was accepted once, also under another session.
 	HadTerm bool `json:"hadTerm,omitzero"`

@@ -75,16 +75,16 @@ func (g *Group) HasStandby(c *Component, live Liveness) bool {
 	})
 }
 
-// dateLapse tells how well the latest possible renewal of the open term dates its end.
-// A takeover counts as a renewal of all leases, so the real one may be much older. proven
-// is zero unless it is the better date, and end is set if neither is known to be right.
+// dateLapse corrects the date of the open term's end, which normally is its latest possible renewal.
+// A takeover counts as a renewal of all leases, so the real one may be much older. Then it returns the
+// proven renewal or, if there is none, the end "unmeasured". Zero values mean that renewed is right.
 func (d *decider) dateLapse(renewed time.Time) (proven time.Time, end string) {
 	proven = d.liveness.ProvenUntil(d.group, d.component.Term)
 	switch {
-	case !d.group.has(feature.Downtime):
+	case !d.group.has(feature.Downtime): // older rules know no correction
 	case proven.IsZero() && renewed.Sub(d.liveness.Since) < clockTolerance:
 		return proven, journal.EndUnmeasured
-	case renewed.Sub(proven) > clockTolerance/2:
+	case renewed.Sub(proven) > clockTolerance/2: // closer ones are the same heartbeat by two clocks
 		return proven, ""
 	}
 	return time.Time{}, ""

@@ -12,7 +12,7 @@ import (
 //
 //	compare      finds it newer, older or unproven, by the lock's revision and the predecessors
 //	grounds      has the reasons for which an older or unproven claim wins all the same
-//	applyRuling  changes the state; it is in grant.go, and nothing here changes any
+//	applyRuling  changes the state; it is in grant.go, and this file works on copies
 //
 // Times can be wrong, and revisions can begin anew. One late report looks just like either, but
 // a former leader falls silent, while the true one goes on reporting. So a session that has only
@@ -22,7 +22,7 @@ import (
 type contest struct {
 	group     *Group
 	component *Component
-	claim     claim
+	claim     claim  // a copy
 	earlier   *claim // the holder's previous report, or nil
 	newest    claim
 	// isSameHolding is set if the claim is the open term under other names (rule OneHolding).

@@ -227,6 +227,15 @@ func (d *drainCommand) commandFor(kind string) operatorCommand {
 	return o
 }
 
+// recordMove is record for a transfer in a wave, which prints no progress of its own.
+func (d *drainCommand) recordMove(ctx context.Context, step drainStep, err error) bool {
+	isDone := d.record(ctx, step, err)
+	if isDone && !d.dryRun {
+		fmt.Fprintf(d.Err, "%s has moved to %s\n", step.About, cli.Printable(step.Next))
+	}
+	return isDone
+}
+
 // record keeps the outcome of a step, and reports whether it is done.
 func (d *drainCommand) record(ctx context.Context, step drainStep, err error) bool {
 	switch kind := step.Kind; {

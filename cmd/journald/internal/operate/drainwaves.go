@@ -3,7 +3,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"sync"
 	"time"
@@ -36,7 +35,7 @@ func (d *drainCommand) moveInWaves(ctx context.Context, g *api.GroupRow) (left [
 		largest = 1 // one elector may move several components, which a second order would move again
 	}
 	o := d.commandFor("transfer")
-	o.isQuiet = true
+	o.isInWave = true
 	for i := range g.Candidates {
 		o.stopTime = max(o.stopTime, time.Duration(g.Candidates[i].StopWithin))
 	}
@@ -54,10 +53,8 @@ func (d *drainCommand) moveInWaves(ctx context.Context, g *api.GroupRow) (left [
 			switch {
 			case m.step.Kind == "" && m.err != nil:
 				left, size = append(left, rest[i]), 1
-			case m.step.Kind != "" && !d.record(ctx, m.step, m.err):
+			case m.step.Kind != "" && !d.recordMove(ctx, m.step, m.err):
 				size = 1
-			case m.step.Kind != "" && !d.dryRun:
-				fmt.Fprintf(d.Err, "%s has moved to %s\n", m.step.About, cli.Printable(m.step.Next))
 			}
 		}
 		rest = rest[len(wave):]

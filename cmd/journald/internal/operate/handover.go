@@ -25,7 +25,7 @@ import (
 // response can overtake the watch, so the remaining steps are fetched at the
 // end.
 func (o *operatorCommand) transferAndWait(ctx context.Context, name, path string, body []byte) (*api.Order, error) {
-	if o.isQuiet {
+	if o.isInWave {
 		return o.sendUntilDone(ctx, path, body)
 	}
 	group, component, err := cli.ParseComponent(name)

@@ -53,7 +53,7 @@ type operatorCommand struct {
 
 	stopTime time.Duration // that the leader has announced, by which --wait outlasts --timeout
 
-	isQuiet     bool // the records of a transfer are not printed
+	isInWave    bool // a transfer only waits: the wave has set stopTime, and reports the outcome
 	isDrainStep bool // the user's command lacks the flags of this one
 }
 
