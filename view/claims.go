@@ -48,14 +48,13 @@ type claim struct {
 // eventHashes has hashes of events' ids, the newest first.
 type eventHashes [maxShortListLength]uint32
 
-// newClaim returns the claim of the current record.
-func (f *recordApplier) newClaim(d *journal.Grant) claim {
+// newClaim returns the claim of the current record. It is valid until the next grant.
+func (f *recordApplier) newClaim(d *journal.Grant) *claim {
 	id := fnv.New32a()
 	id.Write([]byte(f.record.Event.ID))
-	n := claim{
-		Session: d.Session, Candidate: d.Candidate,
-		Stated: f.statedTime(), Heard: timestampOf(f.view.time), Events: eventHashes{id.Sum32()},
-	}
+	n := &f.contest.claim
+	*n = claim{Session: d.Session, Candidate: d.Candidate}
+	n.Stated, n.Heard, n.Events[0] = f.statedTime(), timestampOf(f.view.time), id.Sum32()
 	if d.Lock != nil {
 		n.Lock = *d.Lock
 	}
@@ -100,11 +99,11 @@ func (n *claim) isFromFuture() bool { return n.lag() < -clockTolerance }
 
 // reportedAt returns the time of the newest report. It can't be long after its record,
 // so a fast clock locks nobody out.
-func (n *claim) reportedAt() time.Time {
+func (n *claim) reportedAt() timestamp {
 	if n.isFromFuture() {
-		return n.Heard.time()
+		return n.Heard
 	}
-	return n.Stated.time()
+	return n.Stated
 }
 
 func (n *claim) hasLock() bool { return n.Lock.Kind != "" }

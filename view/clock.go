@@ -122,13 +122,15 @@ func (v *View) SequencesAround(at time.Time) (floor, ceiling uint64) {
 
 // advanceClock sets the time for a record. It returns the step that this makes or undoes, or nil.
 func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
-	if len(v.clock.Steps) == 0 && r.Time.After(v.time) && r.Time.Unix()-v.time.Unix() < int64(maxClockSkew/time.Second) {
+	seconds := r.Time.Unix() - v.time.Unix()
+	isLater := seconds > 0 || (seconds == 0 && r.Time.Nanosecond() > v.time.Nanosecond())
+	if len(v.clock.Steps) == 0 && isLater && seconds < int64(maxClockSkew/time.Second) {
 		v.time = r.Time.UTC() // nearly all records are neither a step nor a leap
-		v.queue.now = maxTime(v.queue.now, v.time)
+		v.queue.now = max(v.queue.now, timestampOf(v.time))
 		return nil
 	}
 	from, to := v.time, v.TimeOf(r)
-	v.time, v.queue.now = to, maxTime(v.queue.now, to)
+	v.time, v.queue.now = to, max(v.queue.now, timestampOf(to))
 	if !feature.ClockSteps.In(v.rulesVersion) {
 		return nil
 	}
@@ -163,7 +165,7 @@ func (v *View) stepBack(step ClockStep) *ClockStep {
 		h.Leaps = h.Leaps[:i]
 	}
 	h.Steps = keepNewest(append(h.Steps, step), maxClockSteps)
-	v.queue.now = step.To
+	v.queue.now = timestampOf(step.To)
 	v.moveDatesBack(&step)
 	return &step
 }

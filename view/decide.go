@@ -53,7 +53,7 @@ type Proposal struct {
 // has passed. It returns the same decision again until a record makes it
 // unnecessary.
 func (v *View) Decide(now time.Time, live Liveness, busy func(group string) bool) []Proposal {
-	v.queue.now = now
+	v.queue.now = timestampOf(now)
 	v.queue.addExpiredTimers(now)
 	var proposals []Proposal
 	for _, g := range v.queue.groupsReadyForDecision(busy) {
@@ -94,7 +94,7 @@ func (v *View) RequeueGroup(group string) {
 	q.unsifted, q.components = append(q.unsifted, q.components...), nil
 	for _, c := range g.Components {
 		if !c.inWorkQueue {
-			c.inWorkQueue, q.unsifted = true, append(q.unsifted, queued{c, timestampOf(v.queue.now)})
+			c.inWorkQueue, q.unsifted = true, append(q.unsifted, queued{c, v.queue.now})
 		}
 	}
 }

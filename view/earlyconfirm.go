@@ -67,7 +67,7 @@ func (c *Component) keepConfirmOf(t *Term) {
 	if k := c.Evidence.claimOf(t.Session); k != nil && !k.IsOver && t.Confirmed && c.Leader() != nil {
 		c.Evidence.keepConfirm(keptConfirm{
 			Leader: *c.Leader(), Attempt: lastAttemptOf(t.Attempts, t.Candidate),
-			Sequence: c.LastEndedTerm().Intent, At: timestampOf(k.reportedAt()),
+			Sequence: c.LastEndedTerm().Intent, At: k.reportedAt(),
 		})
 	}
 }

@@ -119,29 +119,29 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	isNews := earlier == nil || n.isNewsAfter(earlier)
 	switch {
 	case f.namesObservedHolder(d):
-		return f.applyRuling(d, &n, ruling{})
+		return f.applyRuling(d, n, ruling{})
 	case isOpen:
 		if isNews && d.Candidate == c.Term.Candidate {
 			f.noteRepeatedGrant(earlier)
-			f.renewClaim(&n, earlier)
+			f.renewClaim(n, earlier)
 		}
 		return f.rejectOpenSession()
 	case !isNews, earlier == nil && ended != nil && ended.hadTerm():
 		return f.rejectSession(d, sessionIsOver)
-	case earlier == nil && (ended != nil || c.Evidence.isFollowed(&n)):
+	case earlier == nil && (ended != nil || c.Evidence.isFollowed(n)):
 		n.IsOver = true
-		return f.applyRuling(d, &n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
+		return f.applyRuling(d, n, ruling{refusal: "the session was revoked, or a newer grant follows it"})
 	case earlier == nil:
-		earlier = c.Evidence.sameHolding(&n)
+		earlier = c.Evidence.sameHolding(n)
 	}
 
 	if earlier != nil {
 		n.continues(earlier)
 	}
 	k := &f.contest
-	k.group, k.component, k.claim, k.earlier = f.group, c, n, earlier
-	k.newest, k.isSameHolding = c.newestClaim(), f.continuesHolding(d, false)
-	return f.applyRuling(d, &n, k.decide())
+	k.group, k.component, k.earlier = f.group, c, earlier
+	k.newest, k.isSameHolding = k.findNewest(), f.continuesHolding(d, false)
+	return f.applyRuling(d, n, k.decide())
 }
 
 // applyRuling opens the term of a claim, or refuses it. A refused claim is kept too, since

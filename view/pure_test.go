@@ -19,7 +19,7 @@ func TestPureImports(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	require.NoError(t, err)
 	allowed := []string{
-		"cmp", "container/heap", "crypto/sha256", "encoding/hex", "errors", "fmt", "hash", "io", "maps", "math", "reflect", "slices", "strconv", "strings",
+		"cmp", "container/heap", "crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "hash", "io", "maps", "math", "reflect", "slices", "strconv", "strings",
 		"hash/fnv", "sync", "time",
 		"github.com/go-json-experiment/json", "github.com/go-json-experiment/json/jsontext",
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",

@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 )
 
@@ -35,7 +36,10 @@ func (s Session) Period() Period {
 // these numbers first makes the search for a session several times as fast.
 // Every grant needs this search.
 func sessionIDSuffix(id string) (suffix uint64) {
-	for i := max(len(id)-8, 0); i < len(id); i++ {
+	if len(id) >= 8 {
+		return binary.BigEndian.Uint64([]byte(id[len(id)-8:]))
+	}
+	for i := range len(id) {
 		suffix = suffix<<8 | uint64(id[i])
 	}
 	return suffix

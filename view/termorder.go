@@ -12,7 +12,7 @@ import (
 //
 //	compare      finds it newer, older or unproven, by the lock's revision and the predecessors
 //	grounds      has the reasons for which an older or unproven claim wins all the same
-//	applyRuling  changes the state; it is in grant.go, and this file works on copies
+//	applyRuling  changes the state; it is in grant.go, and nothing here changes any
 //
 // Times can be wrong, and revisions can begin anew. One late report looks just like either, but
 // a former leader falls silent, while the true one goes on reporting. So a session that has only
@@ -20,11 +20,12 @@ import (
 
 // contest is a claim beside the newest term.
 type contest struct {
-	group     *Group
-	component *Component
-	claim     claim  // a copy
-	earlier   *claim // the holder's previous report, or nil
-	newest    claim
+	group      *Group
+	component  *Component
+	claim      claim  // of the record, and no part of the state yet
+	earlier    *claim // the holder's previous report, or nil
+	newest     *claim // see findNewest
+	unreported claim
 	// isSameHolding is set if the claim is the open term under other names (rule OneHolding).
 	isSameHolding bool
 	higherHeard   timestamp // for an older claim, see higherRevisionHeard
@@ -45,7 +46,7 @@ func (k *contest) compare() claimOrder {
 	switch {
 	case k.component.hasSeenHigherRevision(&n.Lock):
 		return olderClaim
-	case n.hasHigherRevision(&k.newest) && !mayPredateFall:
+	case n.hasHigherRevision(k.newest) && !mayPredateFall:
 		return newerClaim
 	case k.newest.Session == "", e.descends(n, k.newest.Session), k.isSameHolding:
 		return newerClaim
@@ -65,18 +66,16 @@ type ground struct {
 const longestDelay = 5 * time.Minute
 
 // grounds has the rows of the table in docs/internals/rules.md. One of them is enough.
-func grounds() [9]ground {
-	return [...]ground{
-		{"LaterReport", unprovenClaim, 0, isLaterReport},
-		{"SteadyLag", unprovenClaim, 0, hasSteadyLag},
-		{"LongLag", unprovenClaim, clockTolerance, hasLongLag},
-		{"KnownSlowClock", unprovenClaim, 2 * clockTolerance, hasKnownSlowClock},
-		{"OlderClient", unprovenClaim, 0, isFromOlderClient},
-		{"Predecessors", olderClaim, 0, followsHigherRevision},
-		{"NewHolderPersists", olderClaim, 10 * time.Second, newHolderPersists},
-		{"RisingRevisions", olderClaim, time.Minute, revisionsRiseAnew},
-		{"AnyHolderPersists", olderClaim, longestDelay, holderPersists},
-	}
+var grounds = [...]ground{ //nolint:gochecknoglobals // constant, and read for most grants
+	{"LaterReport", unprovenClaim, 0, isLaterReport},
+	{"SteadyLag", unprovenClaim, 0, hasSteadyLag},
+	{"LongLag", unprovenClaim, clockTolerance, hasLongLag},
+	{"KnownSlowClock", unprovenClaim, 2 * clockTolerance, hasKnownSlowClock},
+	{"OlderClient", unprovenClaim, 0, isFromOlderClient},
+	{"Predecessors", olderClaim, 0, followsHigherRevision},
+	{"NewHolderPersists", olderClaim, 10 * time.Second, newHolderPersists},
+	{"RisingRevisions", olderClaim, time.Minute, revisionsRiseAnew},
+	{"AnyHolderPersists", olderClaim, longestDelay, holderPersists},
 }
 
 // ruling is the outcome of a contest.
@@ -96,9 +95,8 @@ func (k *contest) decide() ruling {
 		k.higherHeard = k.higherRevisionHeard()
 		n.Insists = k.persistsSince()
 	}
-	table := grounds()
-	for i := range table {
-		if g := &table[i]; g.overrules == order && g.holds(k, g.wait) {
+	for i := range grounds {
+		if g := &grounds[i]; g.overrules == order && g.holds(k, g.wait) {
 			return ruling{isGuess: true, hasFallen: order == olderClaim}
 		}
 	}
@@ -109,11 +107,11 @@ func (k *contest) decide() ruling {
 		return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard, persistsSince: n.Insists}
 	}
 	why := fmt.Sprintf("it is dated %s, before the last report of session %s; if %s still leads, it must report again",
-		formatTime(n.reportedAt()), k.newest.Session, n.Candidate)
+		formatTime(n.reportedAt().time()), k.newest.Session, n.Candidate)
 	return ruling{refusal: why, isGuess: true, persistsSince: n.Insists}
 }
 
-func isLaterReport(k *contest, _ time.Duration) bool { return !k.claim.isBefore(&k.newest) }
+func isLaterReport(k *contest, _ time.Duration) bool { return !k.claim.isBefore(k.newest) }
 
 // hasSteadyLag tells a wrong clock from a delay: reports from a buffer arrive together, while
 // misdated ones keep their distance. A publisher with evidence is promised more, so its lag must be long too.
@@ -212,30 +210,32 @@ func (n *claim) hasEvidence() bool { return n.namesPredecessor() || n.hasLock() 
 // isBefore compares the times of two reports. One in whole seconds, as from a shell, may
 // have been made at any time in its second.
 func (n *claim) isBefore(other *claim) bool {
+	const second = timestamp(time.Second)
 	at := n.reportedAt()
-	if at.Nanosecond() == 0 {
-		return at.Before(other.reportedAt().Truncate(time.Second))
+	if at%second == 0 {
+		return at+second <= other.reportedAt()
 	}
-	return at.Before(other.reportedAt())
+	return at < other.reportedAt()
 }
 
 func (n *claim) keepsPaceWith(earlier *claim) bool {
 	return (n.lag() - earlier.lag()).Abs() < min(clockTolerance, time.Duration(n.Stated-earlier.Stated)/2)
 }
 
-// newestClaim returns the claim of the newest term. One that no service has reported has
-// none, so its start stands for it.
-func (c *Component) newestClaim() claim {
+// findNewest returns the claim of the newest term. One that no service has reported has
+// none, so its start stands for it, in k.unreported.
+func (k *contest) findNewest() *claim {
+	c := k.component
 	session, _ := c.newestTerm()
-	if k := c.Evidence.claimOf(session); k != nil {
-		return *k
+	if reported := c.Evidence.claimOf(session); reported != nil {
+		return reported
 	}
-	newest := claim{Session: session}
+	k.unreported = claim{Session: session}
 	if len(c.Terms) > 0 {
-		newest.Stated = c.Terms[len(c.Terms)-1]
-		newest.Heard = newest.Stated
+		start := c.Terms[len(c.Terms)-1]
+		k.unreported.Stated, k.unreported.Heard = start, start
 	}
-	return newest
+	return &k.unreported
 }
 
 // knownLock returns the highest known revision of a lock's kind, or nil.

@@ -22,7 +22,7 @@ import (
 type workQueue struct {
 	groups map[*Group]struct{}    // the groups that have items in their groupQueue
 	timers indexheap.Heap[*timer] // at most one per item, earliest first
-	now    time.Time              // of the newest record or Decide
+	now    timestamp              // of the newest record or Decide
 
 	needsRedirect bool // see [View.NeedsRedirect]
 }
@@ -68,10 +68,10 @@ func (q *workQueue) add(g *Group, c *Component) {
 	case c == nil && g.queue.isGroupQueued, c != nil && c.inWorkQueue:
 		return
 	case c == nil:
-		g.queue.isGroupQueued, g.queue.groupQueuedAt = true, q.now
+		g.queue.isGroupQueued, g.queue.groupQueuedAt = true, q.now.timeOrZero()
 	default:
 		c.inWorkQueue = true
-		g.queue.components = append(g.queue.components, queued{c, timestampOf(q.now)}) // heap.Push would allocate
+		g.queue.components = append(g.queue.components, queued{c, q.now}) // heap.Push would allocate
 		heap.Fix(&g.queue.components, len(g.queue.components)-1)
 	}
 	q.groups[g] = struct{}{}
