@@ -30,6 +30,7 @@ func (h *harness) openWatch(token, query string) io.ReadCloser {
 }
 
 func TestLimitsByIdentity(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{},
 		access.Limit{To: []string{"token:web-*"}, Events: 1},
 		access.Limit{To: []string{"token:root"}, NewComponents: 1},
@@ -61,6 +62,7 @@ func TestLimitsByIdentity(t *testing.T) {
 }
 
 func TestLimitOfRequests(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{}, access.Limit{To: []string{"*"}, Requests: 1})
 	m.until("the rate limit is reached", func() bool { return m.as("web-1", "GET /v1/groups", "").status == http.StatusTooManyRequests })
 	m.expect(200, "web-1", "PUT /v1/groups/shop/candidates/web-1/alive", heartbeat("1", 0))

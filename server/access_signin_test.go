@@ -90,6 +90,7 @@ func startBrowserWith(t *testing.T, p *idp.Provider, control *access.Control) *b
 }
 
 func TestSignIn(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	require.JSONEq(t, `{"authentication":true,"signIn":"/auth/login","rights":[]}`, b.send("GET", "/v1/identity", "").body)
 	b.provider.SignInAs(idp.Claims{"padding": strings.Repeat("x", 7000)})
@@ -114,6 +115,7 @@ func TestSignIn(t *testing.T) {
 }
 
 func TestSignInRefused(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	foreign := b.authorize("/auth/login")
 	for want, spoil := range map[string]func(url.Values){
@@ -139,6 +141,7 @@ func TestSignInRefused(t *testing.T) {
 }
 
 func TestSignInAsksUserInfo(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	thin := idp.Claims{"email": nil, "email_verified": nil, "groups": nil}
 	for name, c := range map[string]struct {
@@ -163,6 +166,7 @@ func TestSignInAsksUserInfo(t *testing.T) {
 }
 
 func TestSignInWithManyGroups(t *testing.T) {
+	t.Parallel()
 	p, groups := idp.New(t), idp.Groups(1000)
 	control := oidcControl(p)
 	b := startBrowserWith(t, p, control)
@@ -200,6 +204,7 @@ func TestSignInWithManyGroups(t *testing.T) {
 }
 
 func TestRefusalExplainsMissingGroups(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	for want, claims := range map[string]idp.Claims{
 		"as Entra ID does above 200": {
@@ -216,6 +221,7 @@ func TestRefusalExplainsMissingGroups(t *testing.T) {
 }
 
 func TestSignInBelowAPath(t *testing.T) {
+	t.Parallel()
 	p := idp.New(t)
 	b := startBrowserWith(t, p, oidcControlBelow(p, "/tools/journald", "key"))
 	require.Contains(t, b.send("GET", "/v1/identity", "").body, `"signIn":"/tools/journald/auth/login"`)
@@ -229,6 +235,7 @@ func TestSignInBelowAPath(t *testing.T) {
 }
 
 func TestSessionCannotBeChanged(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	require.Equal(t, 303, b.signIn().status)
 	session := b.cookies["journald-session"]

@@ -60,6 +60,7 @@ func documentedRights(tb testing.TB) map[string]string {
 // TestRightsOfEveryRoute sends a request to each route, with each role and
 // without credentials. The table in docs/reference/rights.md has the expected rights.
 func TestRightsOfEveryRoute(t *testing.T) {
+	t.Parallel()
 	var rules []access.Rule
 	for _, role := range access.Roles() {
 		rules = append(rules, access.Rule{Role: access.Role(role), To: []string{"token:" + role}})
@@ -102,6 +103,7 @@ func (h *harness) status(method, path, token string) int {
 // TestRightsForEvents sends events as a candidate, which may speak only for
 // itself, and only for its components.
 func TestRightsForEvents(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t,
 		access.Rule{Role: "candidate", To: []string{"token:web-1"}, Groups: []string{"shop"}, Components: []string{"web*"}},
 		access.Rule{Role: "candidate", To: []string{"token:web-2"}, Groups: []string{"shop"}, Components: []string{"web*"}},
@@ -142,6 +144,7 @@ func TestRightsForEvents(t *testing.T) {
 
 // TestVerifiedSender requires that journald alone names the sender of an event.
 func TestVerifiedSender(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t, access.Rule{Role: "admin", To: []string{"token:alice"}})
 	h := start(t, options{access: control})
 	basic := []string{"Authorization", "Bearer " + tokens["alice"]}
@@ -170,6 +173,7 @@ func TestVerifiedSender(t *testing.T) {
 }
 
 func TestInvalidCredentials(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t, access.Rule{Role: "admin", To: []string{"token:alice"}})
 	h := start(t, options{access: control})
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, h.url+"/v1/groups", http.NoBody)
@@ -192,6 +196,7 @@ func TestInvalidCredentials(t *testing.T) {
 // TestForeignHost sends a request as a page does whose name resolves to
 // loopback (DNS rebinding).
 func TestForeignHost(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for host, want := range map[string]int{
 		"": 200, "localhost:8086": 200, "127.0.0.1": 200, "[::1]:8086": 200, "journald.localhost": 200,
@@ -208,6 +213,7 @@ func TestForeignHost(t *testing.T) {
 }
 
 func TestCandidateSpeaksForItsSessions(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	const events = "POST /v1/events"
 	const grant = `{"kind":"grant","group":"shop","component":"web","candidate":%q,"session":%q}` + "\n"
@@ -225,6 +231,7 @@ func TestCandidateSpeaksForItsSessions(t *testing.T) {
 }
 
 func TestCandidateEndsTheSessionThatItFollows(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	const events = "POST /v1/events?wait=applied"
 	const grant = `{"kind":"grant","group":%q,"component":%q,"candidate":%q,"session":%q,"follows":%q}` + "\n"
@@ -251,6 +258,7 @@ type authenticatorFunc func() (*access.Identity, error)
 func (f authenticatorFunc) Authenticate(*http.Request) (*access.Identity, error) { return f() }
 
 func TestStreamEndsWithItsRight(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t, access.Rule{Role: "observer", To: []string{"token:alice"}})
 	var current atomic.Pointer[access.Control]
 	h := start(t, options{changingAccess: &current, setUp: func(s *server.Server) { s.SetRecheckInterval(time.Millisecond) }})
@@ -277,6 +285,7 @@ func TestStreamEndsWithItsRight(t *testing.T) {
 // TestReadsStayInScope requires that the query which gives the right also
 // limits the answer.
 func TestReadsStayInScope(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t,
 		access.Rule{Role: "admin", To: []string{"token:root"}},
 		access.Rule{Role: "observer", To: []string{"token:web"}, Groups: []string{"shop"}, Components: []string{"web"}})

@@ -63,6 +63,7 @@ func approvalRoute(t *testing.T, answer string) string {
 }
 
 func TestApprovalRoutes(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	const events = "POST /v1/events?wait=applied"
 	m.expect(201, "root", events, `[
@@ -105,6 +106,7 @@ func TestApprovalRoutes(t *testing.T) {
 }
 
 func TestRefusalsLeaveTrace(t *testing.T) {
+	t.Parallel()
 	var used atomic.Uint64
 	m := startTeam(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{Bytes: used.Load() << 20, MaxBytes: 100 << 20}, nil

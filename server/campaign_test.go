@@ -47,6 +47,7 @@ func (c *campaigner) askUntil(leads bool) (result api.CampaignResult) {
 }
 
 func TestCampaignWithTheLeastRole(t *testing.T) {
+	t.Parallel()
 	rule := func(role access.Role, name string) access.Rule {
 		return access.Rule{Role: role, To: []string{"token:" + name}, Groups: []string{"shop"}, Components: []string{"mailer"}}
 	}
@@ -87,6 +88,7 @@ func TestCampaignWithTheLeastRole(t *testing.T) {
 }
 
 func TestCampaignYieldsOnlyWhenTheWorkHasStopped(t *testing.T) {
+	t.Parallel()
 	var muted atomic.Bool
 	h := start(t, options{muted: &muted})
 	a, b := h.campaigner("a", ""), h.campaigner("b", "")
@@ -111,6 +113,7 @@ func TestCampaignYieldsOnlyWhenTheWorkHasStopped(t *testing.T) {
 }
 
 func TestCampaignRefusesBadInput(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1)
 	h.awaitPolicy("flink")
@@ -145,6 +148,7 @@ func TestCampaignRefusesBadInput(t *testing.T) {
 }
 
 func TestOperatorMayReleaseOnlyAsAWitness(t *testing.T) {
+	t.Parallel()
 	rule := func(role access.Role, name string) access.Rule {
 		return access.Rule{Role: role, To: []string{"token:" + name}, Groups: []string{"shop"}}
 	}

@@ -22,6 +22,7 @@ func (h *harness) candidates() map[string]*api.CandidateRow {
 
 // TestCandidateRemarks checks every state that prevents an election.
 func TestCandidateRemarks(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	all := h.candidates()
 	require.Equal(t, []string{"rest"}, all["jm-1"].LedComponents)

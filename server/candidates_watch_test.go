@@ -50,6 +50,7 @@ func (r *reader) standing() (s standing.Candidate) {
 }
 
 func TestWatchCandidate(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watchStanding(jm1, "")
 	first := r.standing()
@@ -78,6 +79,7 @@ func TestWatchCandidate(t *testing.T) {
 }
 
 func TestReconnectGetsNoOlderStanding(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(joinJM1)
 	told := h.watchStanding(jm1, "").standing()
@@ -119,6 +121,7 @@ func TestNoStandingWithoutTheJournal(t *testing.T) {
 // Several changes may arrive as one event, but the last event has the final
 // standing.
 func TestLastEventHasTheFinalStanding(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watchStanding(jm1, "")
 	last := uint64(0)
@@ -141,6 +144,7 @@ func TestLastEventHasTheFinalStanding(t *testing.T) {
 
 // Invalid names are refused at once.
 func TestInvalidCandidateNames(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, path := range []string{"/v1/groups/g/candidates/%ff", "/v1/groups/g/candidates/%ff/watch", "/v1/groups/%00/candidates/a"} {
 		p := problemOf(t, h.do("GET", path, "", ""))

@@ -45,6 +45,7 @@ func newSealKey(tb testing.TB) *seal.Key {
 }
 
 func TestCheckpointAndProofs(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	a := h.do("GET", "/v1/checkpoint", "", "")
 	require.Equal(t, http.StatusNotFound, a.status)
@@ -86,6 +87,7 @@ func TestCheckpointAndProofs(t *testing.T) {
 }
 
 func TestUnavailableProofs(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1)
 	h.seal(newSealKey(t))

@@ -70,6 +70,7 @@ func TestStalledWatcherIsDropped(t *testing.T) {
 // The server stops although a client has stopped reading, so that a write
 // blocks.
 func TestShutdownWithStalledClient(t *testing.T) {
+	t.Parallel()
 	for name, path := range map[string]string{"export": "/v1/export", "watch": "/v1/watch?from=seq:1"} {
 		t.Run(name, func(t *testing.T) {
 			near, far := net.Pipe()

@@ -136,6 +136,7 @@ func TestDiffOfBuiltInBucket(t *testing.T) {
 }
 
 func TestDiffScope(t *testing.T) {
+	t.Parallel()
 	h, _ := startWithLeader(t, options{})
 	h.appendAll(`{"kind":"grant","group":"a","component":"x","candidate":"c","session":"S"}`,
 		`{"kind":"grant","group":"flink","component":"other","candidate":"c","session":"S"}`)
@@ -164,6 +165,7 @@ func TestDiffScope(t *testing.T) {
 // The first read of the target happens before a pending push. Only after the
 // push does the server read it again.
 func TestPendingPushIsNoDifference(t *testing.T) {
+	t.Parallel()
 	reads := make(chan struct{}, 8)
 	target := &sim.Target{}
 	release := target.Hold()
@@ -193,6 +195,7 @@ func TestPendingPushIsNoDifference(t *testing.T) {
 
 // If the second read fails, the difference of the first one stays.
 func TestDifferenceStaysIfSecondReadFails(t *testing.T) {
+	t.Parallel()
 	h, sequence := startWithLeader(t, options{})
 	var reads atomic.Int64
 	h.target.BeforeRead = func(context.Context) error {
@@ -209,6 +212,7 @@ func TestDifferenceStaysIfSecondReadFails(t *testing.T) {
 
 // The row has the time of the failure and of the next attempt.
 func TestFailedPushIsADifference(t *testing.T) {
+	t.Parallel()
 	target := &sim.Target{}
 	target.Refuse(errors.New("the object is locked"))
 	h := start(t, options{
@@ -234,6 +238,7 @@ func TestFailedPushIsADifference(t *testing.T) {
 }
 
 func TestUnreachableTargets(t *testing.T) {
+	t.Parallel()
 	h, _ := startWithLeader(t, options{
 		settings: settingsWith(cm(), journal.Target{Name: "hangs", Kind: "test", Observe: true},
 			journal.Target{Name: "refuses", Kind: "test", Observe: true}, journal.Target{Name: "stranger", Kind: "test", Observe: true}),
@@ -265,6 +270,7 @@ func TestUnreachableTargets(t *testing.T) {
 
 // journald reads the objects of observed targets, and never writes them.
 func TestObservedTargetIsNoDifference(t *testing.T) {
+	t.Parallel()
 	h, _ := startWithLeader(t, options{settings: settingsWith(
 		journal.Target{Name: "druid", Kind: "test", Observe: true}, journal.Target{Name: "own", Kind: "test", Guarded: true},
 	)})
@@ -286,6 +292,7 @@ func TestObservedTargetIsNoDifference(t *testing.T) {
 
 // The server limits the targets that it reads at once.
 func TestTargetReadsAreLimited(t *testing.T) {
+	t.Parallel()
 	var targets []journal.Target
 	for i := range 40 {
 		targets = append(targets, journal.Target{Name: fmt.Sprintf("t%d", i), Kind: "test", Observe: true})
@@ -314,6 +321,7 @@ func TestTargetReadsAreLimited(t *testing.T) {
 
 // The target has an entry that isn't UTF-8.
 func TestDiffOfInvalidUTF8(t *testing.T) {
+	t.Parallel()
 	h, sequence := startWithLeader(t, options{})
 	h.overwrite(sequence, &journal.LeaderInfo{Session: "S\xff", Address: strings.Repeat("a", 1<<20)})
 	got := row(t, h.diff(""), "cm")

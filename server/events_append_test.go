@@ -31,6 +31,7 @@ const (
 )
 
 func TestBodyFormats(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	one, two := fmt.Sprintf(cloudEvent, "a"), fmt.Sprintf(cloudEvent, "b")
 	for name, c := range map[string]struct {
@@ -74,6 +75,7 @@ func TestBodyFormats(t *testing.T) {
 }
 
 func TestDuplicateHasTheFirstSequence(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	var first, second api.Ack
 	require.NoError(t, json.Unmarshal([]byte(h.post(fmt.Sprintf(cloudEvent, "a")).body), &first))
@@ -84,6 +86,7 @@ func TestDuplicateHasTheFirstSequence(t *testing.T) {
 }
 
 func TestShortFormDefaults(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for kind, want := range map[string]string{
 		`{"kind":"grant","group":"g","component":"c","candidate":"http://[::1]:8290","session":"S"}`:     "candidate/http:%2F%2F%5B::1%5D:8290",
@@ -106,6 +109,7 @@ func TestShortFormDefaults(t *testing.T) {
 // TestInvalidInput posts invalid bodies. None is stored, and each answer has
 // the reason.
 func TestInvalidInput(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	before, err := h.log.Last(t.Context())
 	require.NoError(t, err)
@@ -179,6 +183,7 @@ func TestInvalidInput(t *testing.T) {
 }
 
 func TestPostedBatchIsAllOrNothing(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	before, err := h.log.Last(t.Context())
 	require.NoError(t, err)
@@ -197,6 +202,7 @@ func TestPostedBatchIsAllOrNothing(t *testing.T) {
 }
 
 func TestWaitApplied(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	acks := h.appendAll(grantS1, confirmS1, strings.Replace(confirmS1, "S1", "S9", 1), strings.Replace(revokeS1, "S1", "S8", 1))
 	require.Equal(t, view.Applied, acks[0].Verdict)
@@ -213,6 +219,7 @@ func TestWaitApplied(t *testing.T) {
 }
 
 func TestWaitPublished(t *testing.T) {
+	t.Parallel()
 	target := []journal.Target{{Name: "cm", Kind: "memory"}}
 	h := start(t, options{settings: projector.Settings{
 		Defaults: policy.Default(), Groups: map[string]projector.Group{"flink": {Policy: policy.Default(), Targets: target}},
@@ -243,6 +250,7 @@ func TestWaitPublished(t *testing.T) {
 // The built-in bucket counts as a target, although no record follows its
 // writes.
 func TestWaitPublishedInBuiltInBucket(t *testing.T) {
+	t.Parallel()
 	bucket := make(chan struct{})
 	h := start(t, options{bucket: bucket})
 	h.appendAll(grantS1)
@@ -260,6 +268,7 @@ func TestWaitPublishedInBuiltInBucket(t *testing.T) {
 // In a nearly full journal, deferrable events are refused first, then all
 // others.
 func TestNearlyFullJournal(t *testing.T) {
+	t.Parallel()
 	const (
 		join     = `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`
 		leave    = `{"kind":"leave","group":"flink","candidate":"jm-1","incarnation":"1"}`
@@ -294,6 +303,7 @@ func TestNearlyFullJournal(t *testing.T) {
 // The estimated size of new events refuses nothing: the server first reads the
 // true size.
 func TestEstimatedSizeRefusesNothing(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{Bytes: 600_000, MaxBytes: 1_000_000}, nil
 	}})
@@ -353,6 +363,7 @@ func (h *harness) projectorVerdict(t *testing.T, sequence uint64) view.Verdict {
 // With require=applied an event without effect is an error. It is stored
 // anyway.
 func TestRequireApplied(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	const path = "/v1/events?require=applied"
 	require.Equal(t, 201, h.do("POST", path, "", "["+grantS1+","+confirmS1+"]").status)

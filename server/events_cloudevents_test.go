@@ -15,6 +15,7 @@ import (
 // The requests are those of the HTTP Protocol Binding for CloudEvents 1.0.2, as
 // the SDKs send them.
 func TestCloudEventInBinaryMode(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	const data = `{"candidate":"a","session":"S1"}`
 	headers := []string{
@@ -43,6 +44,7 @@ func TestCloudEventInBinaryMode(t *testing.T) {
 }
 
 func TestCloudEventWithBase64(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	event := func(data string) string {
 		return fmt.Sprintf(`{"specversion":"1.0","id":"e-1","source":"elector/api","type":"leadership.grant.v1","subject":"g/c",%s}`, data)
@@ -62,6 +64,7 @@ func TestCloudEventWithBase64(t *testing.T) {
 }
 
 func TestEmptyBatchOfCloudEvents(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, query := range []string{"", "?wait=applied", "?wait=published", "?require=applied"} {
 		a := h.do("POST", "/v1/events"+query, "application/cloudevents-batch+json", "[]")

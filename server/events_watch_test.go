@@ -74,6 +74,7 @@ func (r *reader) next() (id string, record api.Record) {
 
 // Clients reconnect with an id above the newest record, as after a restore.
 func TestWatchBeyondTheEnd(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1)
 	const about = "/v1/watch?group=flink&component=rest"
@@ -88,6 +89,7 @@ func TestWatchBeyondTheEnd(t *testing.T) {
 // Somebody has published on a subject that isn't UTF-8. The record is shown,
 // and the stream continues.
 func TestWatchSubjectWithInvalidUTF8(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watch("/v1/watch", "")
 	ack, err := h.log.JetStream().Publish(t.Context(), "leadership.g\xff._.raw", []byte("{}"))
@@ -102,6 +104,7 @@ func TestWatchSubjectWithInvalidUTF8(t *testing.T) {
 }
 
 func TestWatchContinuesAfterLastEventID(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watch("/v1/watch?group=flink&component=rest", "")
 	h.appendAll(grantS1, `{"kind":"grant","group":"flink","component":"other","candidate":"x","session":"S"}`, confirmS1)
@@ -121,6 +124,7 @@ func TestWatchContinuesAfterLastEventID(t *testing.T) {
 }
 
 func TestWatchFrom(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	acks := h.appendAll(grantS1, confirmS1)
 	for from, kind := range map[string]string{
@@ -139,6 +143,7 @@ func TestWatchFrom(t *testing.T) {
 
 // A stored event may have line breaks, if a NATS client has published it.
 func TestWatchEventWithLineBreaks(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watch("/v1/watch?group=flink", "")
 	pretty := strings.ReplaceAll(fmt.Sprintf(cloudEvent, "p"), ",", ",\n  ")
@@ -149,6 +154,7 @@ func TestWatchEventWithLineBreaks(t *testing.T) {
 }
 
 func TestShutdownEndsStreams(t *testing.T) {
+	t.Parallel()
 	ended := make(chan error, 1)
 	t.Run("serving", func(t *testing.T) {
 		h := start(t, options{})

@@ -34,6 +34,7 @@ func (h *harness) export(query string) (records []journal.Record, text string) {
 }
 
 func TestExport(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1, confirmS1)
 	_, err := h.log.JetStream().Publish(t.Context(), "leadership.flink.rest.grant", []byte("no\nevent"))
@@ -55,6 +56,7 @@ func TestExport(t *testing.T) {
 }
 
 func TestExportUntilTime(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1)
 	h.appendAll(confirmS1)
@@ -80,6 +82,7 @@ func TestExportUntilTime(t *testing.T) {
 }
 
 func TestExportWithoutAddresses(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1, confirmS1)
 	_, plain := h.export("")
@@ -90,6 +93,7 @@ func TestExportWithoutAddresses(t *testing.T) {
 }
 
 func TestInvalidExportParameters(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, query := range []string{"to=x", "to=seq:9999", "to=2999-01-01T00:00:00Z", "from=-15m", "from=seq:9999", "from=seq:0", "redact=names", "group=flink"} {
 		a := h.do("GET", "/v1/export?"+query, "", "")
@@ -119,6 +123,7 @@ func (h *harness) fill() {
 
 // An export ends when its client disconnects, and frees its slot.
 func TestExportEndsWithItsClient(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.fill()
 	for range 12 {
@@ -148,6 +153,7 @@ func (h *harness) startExport(ctx context.Context) *http.Response {
 
 // A server that stops interrupts exports visibly.
 func TestShutdownInterruptsExports(t *testing.T) {
+	t.Parallel()
 	var response *http.Response
 	t.Run("serving", func(t *testing.T) {
 		h := start(t, options{})

@@ -35,6 +35,7 @@ func heartbeat(incarnation string, revision uint64) string {
 }
 
 func TestHeartbeats(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	before, err := h.log.Last(t.Context())
 	require.NoError(t, err)
@@ -68,6 +69,7 @@ func TestHeartbeats(t *testing.T) {
 
 // A client without a stream gets its standing with each heartbeat.
 func TestHeartbeatWithStanding(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	const path = "/v1/groups/flink/candidates/jm-1/alive"
 	h.appendAll(joinJM1, grantS1)
@@ -87,6 +89,7 @@ func TestHeartbeatWithStanding(t *testing.T) {
 }
 
 func TestInvalidHeartbeats(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, c := range []struct {
 		body, field, problem string
@@ -130,6 +133,7 @@ func (f failingBucket) Renew(context.Context, alive.Key, alive.Heartbeat, uint64
 }
 
 func TestHeartbeatWithUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{alive: failingBucket{fmt.Errorf("%w: secret", alive.ErrUnknownOutcome)}})
 	a := h.do("PUT", alivePath, "", heartbeat("1", 0))
 	p := problemOf(t, a)
@@ -147,6 +151,7 @@ func TestHeartbeatWithUnknownOutcome(t *testing.T) {
 // An instance that has just started has not read the journal yet, and knows no
 // standing.
 func TestHeartbeatWithoutView(t *testing.T) {
+	t.Parallel()
 	answer := httptest.NewRecorder()
 	start(t, options{setUp: func(s *server.Server) { // before the projector runs
 		const path = "/v1/groups/flink/candidates/jm-1/alive?standing=true"

@@ -89,6 +89,7 @@ func restarted(t *testing.T) *harness {
 
 // The records concern all groups, and are not consecutive.
 func TestRecordsOfAllGroupsBeforeASnapshot(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{initialView: func(h *harness) *view.View {
 		var events []journal.Event
 		for i := range 3 {

@@ -11,6 +11,7 @@ import (
 // A filter with a very long name would make the NATS server close the
 // connection.
 func TestUnescapedPlusInTime(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1)
 	a := h.do("GET", "/v1/groups?at=2026-08-01T10:00:00+01:00", "", "")
@@ -19,6 +20,7 @@ func TestUnescapedPlusInTime(t *testing.T) {
 }
 
 func TestTooLongFilter(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, query := range []string{"?group=" + strings.Repeat("a", 5000), "?group=g&component=" + strings.Repeat("a", 129)} {
 		require.Equal(t, http.StatusBadRequest, h.do("GET", "/v1/events"+query, "", "").status)
@@ -31,6 +33,7 @@ func TestTooLongFilter(t *testing.T) {
 // An event may be nested too deeply to be part of an answer. The answer then
 // has it as text.
 func TestDeeplyNestedEvent(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	deep := strings.Repeat("[", 9000) + strings.Repeat("]", 9000)
 	event := `{"specversion":"1.0","id":"d","source":"candidate/x","type":"leadership.grant.v1","subject":"deep/c",` +
@@ -44,6 +47,7 @@ func TestDeeplyNestedEvent(t *testing.T) {
 }
 
 func TestInvalidLastEventID(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	require.Equal(t, http.StatusBadRequest, h.do("GET", "/v1/watch", "", "", "Last-Event-ID", "18446744073709551615").status)
 }

@@ -38,6 +38,7 @@ func (r *reader) leader() (l api.Leader) {
 }
 
 func TestWatchLeader(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	r := h.watchStanding(restLeader, "")
 	require.Equal(t, "vacant", r.leader().State, "unknown component")
@@ -92,6 +93,7 @@ func TestWatchLeaderWithoutTheJournal(t *testing.T) {
 }
 
 func TestWatchLeaderOfInvalidComponent(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, path := range []string{"/v1/groups/g/components/a%20b/leader/watch", "/v1/groups/%00/components/a/leader/watch"} {
 		require.Equal(t, "urn:journald:problem:invalid-name", problemOf(t, h.do("GET", path, "", "")).Type, path)

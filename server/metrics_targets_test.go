@@ -51,6 +51,7 @@ func (h *harness) targetState(target string) (states map[string]float64) {
 // TestTargetMetrics has one target that works, one that fails, one that has
 // drifted, and two that are only observed.
 func TestTargetMetrics(t *testing.T) {
+	t.Parallel()
 	works, fails := &sim.Target{}, &sim.Target{}
 	fails.Refuse(errors.New("refused"))
 	h := start(t, options{
@@ -124,6 +125,7 @@ func TestTargetMetrics(t *testing.T) {
 // There are more targets than may have series, and groups have targets of the
 // same names.
 func TestTargetSeriesAreLimited(t *testing.T) {
+	t.Parallel()
 	settings := projector.Settings{Defaults: policy.Default(), Groups: map[string]projector.Group{}}
 	for i := range 30 {
 		var targets []journal.Target

@@ -64,6 +64,7 @@ func routesInSource(t *testing.T) []string {
 
 // The OpenAPI document has the routes in the source, and no others.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
+	t.Parallel()
 	routes := routesInSource(t)
 	h := start(t, options{})
 	var documented []string
@@ -78,6 +79,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 }
 
 func TestAnswersConformToOpenAPI(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	d := described(t, h)
 	h.appendAll(grantS1, confirmS1, `{"kind":"join","group":"flink","candidate":"jm-1","incarnation":"1","components":["rest"]}`,
@@ -229,6 +231,7 @@ func (d *description) conformsObject(schema, value map[string]any, at string) er
 }
 
 func TestUnknownMethods(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	a := h.do("DELETE", "/v1/events", "", "")
 	require.Equal(t, http.StatusMethodNotAllowed, a.status)

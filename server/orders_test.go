@@ -65,6 +65,7 @@ func orderOf(tb testing.TB, a answer) api.Order {
 // steps. The answer has the next step. It is a success only when the targets
 // show the new leader.
 func TestTransferSteps(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	body := `{"to":"jm-2","id":"one",` + byAlice + `}`
 	late := func(waits string) {
@@ -112,6 +113,7 @@ func (h *harness) component() (c api.Component) {
 
 // One request waits until the transfer is complete.
 func TestTransferWaitsInOneRequest(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	answered := make(chan answer, 1)
 	go func() { answered <- h.order(transferPath+"?wait=done&timeout=20s", "{"+byAlice+"}") }()
@@ -128,6 +130,7 @@ func TestTransferWaitsInOneRequest(t *testing.T) {
 
 // The election chooses another candidate than the order.
 func TestTransferOvertaken(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ order, winner string }{
 		"another one":     {`{"to":"jm-2",` + byAlice + `}`, "jm-3"},
 		"the same holder": {`{` + byAlice + `}`, "jm-1"},
@@ -149,6 +152,7 @@ func TestTransferOvertaken(t *testing.T) {
 }
 
 func TestRefusedOrders(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	h.appendAll(`{"kind":"exclude","group":"flink","candidate":"jm-3",` + byAlice + `}`)
 	before := h.stored("transfer")
@@ -192,6 +196,7 @@ func TestRefusedOrders(t *testing.T) {
 
 // Errors of an order name the field.
 func TestInvalidOrders(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	for body, field := range map[string]string{
 		``:                                    "actor",
@@ -230,6 +235,7 @@ func TestInvalidOrders(t *testing.T) {
 }
 
 func TestDryRun(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	h.appendAll(`{"kind":"exclude","group":"flink","candidate":"jm-3",` + byAlice + `}`)
 	before := h.component()
@@ -257,6 +263,7 @@ func TestDryRun(t *testing.T) {
 // Repeating an order with the same id has no second effect. A different order
 // with that id is refused.
 func TestRepeatedOrder(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	body := `{"candidate":"jm-2","until":"2100-01-01T01:00:00+01:00","id":"x",` + byAlice + `}`
 	first := orderOf(t, h.order("/v1/groups/flink/exclude", body))
@@ -282,6 +289,7 @@ func TestRepeatedOrder(t *testing.T) {
 
 // A nearly full journal still accepts orders.
 func TestOrdersInNearlyFullJournal(t *testing.T) {
+	t.Parallel()
 	full := false
 	h, _ := startWithLeader(t, options{size: func(context.Context) (server.JournalSize, error) {
 		if full {
@@ -310,6 +318,7 @@ func TestOrderSeesAcknowledgedEvents(t *testing.T) {
 
 // A record between the dry run and the order makes the order fail.
 func TestOrderRefusedAfterDryRun(t *testing.T) {
+	t.Parallel()
 	h := startWithCandidates(t)
 	stored, err := h.log.Append(t.Context(), journal.Event{
 		ID: "lost-race", Source: "operator/alice", Group: "flink", Component: "rest", Time: time.Now().UTC(),

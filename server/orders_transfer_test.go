@@ -49,6 +49,7 @@ func (h *harness) lead(name string) (stop func()) {
 // Leadership can move while the journal is nearly full, also to a process that
 // has just started. Clients see the new leader.
 func TestTransferInNearlyFullJournal(t *testing.T) {
+	t.Parallel()
 	rules := policy.Default()
 	rules.Election = policy.Managed
 	h := start(t, options{

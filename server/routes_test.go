@@ -28,6 +28,7 @@ import (
 )
 
 func TestHostileNamesInPaths(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	const component = "a/b%2F:c"
 	h.appendAll(fmt.Sprintf(`{"kind":"grant","group":"g.1","component":%q,"candidate":"x","session":"S"}`, component))
@@ -53,6 +54,7 @@ func TestHostileNamesInPaths(t *testing.T) {
 }
 
 func TestLeader(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	const path = "/v1/groups/flink/components/rest/leader"
 	require.Equal(t, http.StatusNotFound, h.do("GET", path, "", "").status)
@@ -102,6 +104,7 @@ func TestLeader(t *testing.T) {
 }
 
 func TestHistory(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1, confirmS1, revokeS1,
 		`{"kind":"grant","group":"flink","component":"rest","candidate":"jm-2","session":"S2"}`,
@@ -127,6 +130,7 @@ func TestHistory(t *testing.T) {
 }
 
 func TestEventsArePaged(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	acks := h.appendAll(grantS1, confirmS1, revokeS1, `{"kind":"leave","group":"flink","candidate":"x","incarnation":"1"}`)
 	raw, err := h.log.JetStream().PublishMsg(t.Context(), &nats.Msg{Subject: "leadership.flink.rest.raw", Data: []byte("no event")})
@@ -169,6 +173,7 @@ func TestEventsArePaged(t *testing.T) {
 }
 
 func TestGroupsArePaged(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, g := range []string{"b", "a", "c"} {
 		h.appendAll(fmt.Sprintf(`{"kind":"grant","group":%q,"component":"c","candidate":"x","session":"S"}`, g))
@@ -196,6 +201,7 @@ func TestGroupsArePaged(t *testing.T) {
 }
 
 func TestReload(t *testing.T) {
+	t.Parallel()
 	var fail error
 	h := start(t, options{reload: func(context.Context) error { return fail }})
 	require.Equal(t, http.StatusOK, h.do("POST", "/-/reload", "", "").status)
@@ -207,6 +213,7 @@ func TestReload(t *testing.T) {
 }
 
 func TestCrossOriginRequestsAreRefused(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, header := range [][]string{{"Sec-Fetch-Site", "cross-site"}, {"Origin", "https://evil.example"}} {
 		a := h.do("POST", "/v1/events", "", grantS1, header...)
@@ -216,6 +223,7 @@ func TestCrossOriginRequestsAreRefused(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.awaitSample()
 	require.Equal(t, answerOf(200, "ok\n"), h.do("GET", "/livez", "", "").short())
@@ -229,6 +237,7 @@ func TestHealth(t *testing.T) {
 // The journal's size is sampled once a second. The answer takes newer records
 // in the view into account.
 func TestReadinessHasTheNewestRecord(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) { return server.JournalSize{Last: 1}, nil }})
 	h.awaitSample()
 	h.appendAll(grantS1, confirmS1)
@@ -243,6 +252,7 @@ func TestReadinessHasTheNewestRecord(t *testing.T) {
 // Readiness names an unreadable record, which somebody has published without
 // the API.
 func TestReadinessNamesParkedRecords(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[+] records: all can be read")
 	ack, err := h.log.JetStream().Publish(t.Context(), "leadership.g._.raw", []byte("no JSON"))
@@ -293,6 +303,7 @@ func answerOf(status int, body string) shortAnswer { return shortAnswer{status, 
 func (a answer) short() shortAnswer { return shortAnswer{a.status, a.body} }
 
 func TestNotReadyWithoutTheLog(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{}, errors.New("secret host name")
 	}})
@@ -304,6 +315,7 @@ func TestNotReadyWithoutTheLog(t *testing.T) {
 }
 
 func TestReadinessOfNearlyFullJournal(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{Bytes: 96 << 20, MaxBytes: 100 << 20}, nil
 	}})
@@ -316,12 +328,14 @@ func TestReadinessOfNearlyFullJournal(t *testing.T) {
 }
 
 func TestReadinessWithoutActingInstance(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{full: true})
 	h.awaitSample()
 	require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] projector: no instance is active, epoch 0: this one can't store")
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.awaitSample()
 	h.appendAll(grantS1, confirmS1, strings.Replace(confirmS1, "S1", "S9", 1), revokeS1)
@@ -347,6 +361,7 @@ func TestMetrics(t *testing.T) {
 
 // Requests count by route. Unknown paths and methods share their series.
 func TestRequestMetrics(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for _, path := range []string{"/v1/groups/a", "/v1/groups/b", "/nowhere/1", "/nowhere/2"} {
 		require.Equal(t, http.StatusNotFound, h.do("GET", path, "", "").status)
@@ -366,6 +381,7 @@ func TestRequestMetrics(t *testing.T) {
 }
 
 func TestHealthOfCandidates(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	for name, status := range map[string]string{"a": "pass", "b": "fail", "c": "", "d": "pass"} {
 		h.appendAll(fmt.Sprintf(`{"kind":"join","group":"g","candidate":%q,"incarnation":"1","components":["rest"]}`, name))
@@ -389,6 +405,7 @@ func TestHealthOfCandidates(t *testing.T) {
 }
 
 func TestSeriesAreLimited(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	var events []string
 	for i := range 150 {
@@ -400,6 +417,7 @@ func TestSeriesAreLimited(t *testing.T) {
 
 // Components without series of their own still count in the alerts.
 func TestAlertsOfComponentsWithoutSeries(t *testing.T) {
+	t.Parallel()
 	rules := policy.Default()
 	rules.ConfirmWithin = policy.Duration(time.Millisecond)
 	h := start(t, options{settings: projector.Settings{Defaults: rules, Groups: map[string]projector.Group{}}})
@@ -423,6 +441,7 @@ func TestAlertsOfComponentsWithoutSeries(t *testing.T) {
 }
 
 func TestPage(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	require.Contains(t, h.do("GET", "/", "", "").body, "journald publish grant")
 	h.appendAll(grantS1, confirmS1, `{"kind":"grant","group":"flink","component":"b","candidate":"<script>alert(1)</script>","session":"S"}`)
@@ -457,6 +476,7 @@ func TestPage(t *testing.T) {
 }
 
 func TestWhy(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(grantS1, confirmS1, revokeS1, `{"kind":"grant","group":"flink","component":"rest","candidate":"jm-2","session":"S2"}`)
 	const path = "/v1/groups/flink/components/rest/why"

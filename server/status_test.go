@@ -53,6 +53,7 @@ func (h *harness) awaitStatus(holds func(*api.Status) bool) (status api.Status) 
 }
 
 func TestStatus(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{cluster: &fakeCluster{}, settings: settingsWith(cm())})
 	h.release()
 	h.appendAll(grantS1, confirmS1,
@@ -92,6 +93,7 @@ func TestStatus(t *testing.T) {
 
 // A fault that all instances share must not take them out of a load balancer.
 func TestCriticalFaultsLeaveTheInstanceReady(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{full: true, cluster: &fakeCluster{}, size: func(context.Context) (server.JournalSize, error) {
 		return server.JournalSize{Bytes: 99<<20 - 100, MaxBytes: 100 << 20}, nil
 	}})
@@ -106,6 +108,7 @@ func TestCriticalFaultsLeaveTheInstanceReady(t *testing.T) {
 }
 
 func TestReadinessWaitsForTheLocalCopies(t *testing.T) {
+	t.Parallel()
 	cluster := &fakeCluster{}
 	cluster.isBehind.Store(true)
 	h := start(t, options{cluster: cluster})
@@ -119,6 +122,7 @@ func TestReadinessWaitsForTheLocalCopies(t *testing.T) {
 }
 
 func TestRemoveMember(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{cluster: &fakeCluster{}})
 	require.Equal(t, answerOf(200, `{"removed":"lost"}`+"\n"), h.do("DELETE", "/v1/members/lost", "", "").short())
 	for name, want := range map[string]string{

@@ -11,6 +11,7 @@ import (
 
 // /readyz uses counts that records update, and reads no component.
 func TestReadinessReadsNoComponents(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{settings: settingsWith(journal.Target{Name: "t", Kind: "test", Observe: true})})
 	h.appendAll(grantS1)
 	h.awaitPolicy("flink")

@@ -56,6 +56,7 @@ func otherEvents() []string {
 // sends random requests to every route in between. After each step B asks every route,
 // and must get the same answers from both. JOURNALD_SEED repeats a run.
 func TestTeamsAreSeparate(t *testing.T) {
+	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("JOURNALD_SEED"), 10, 64)
 	if err != nil {
 		seed = rand.Uint64()

@@ -43,6 +43,7 @@ func grantWithID(group, session string) string {
 }
 
 func TestIDIsARepeatForItsSenderAndGroup(t *testing.T) {
+	t.Parallel()
 	m := startTeams(t, options{})
 	const post = "POST /v1/events?require=applied"
 	m.expect(201, "a", post, grantWithID("team-a", "S1"))
@@ -64,6 +65,7 @@ func TestIDIsARepeatForItsSenderAndGroup(t *testing.T) {
 }
 
 func TestBackendsNeedTheRightForAllGroups(t *testing.T) {
+	t.Parallel()
 	m := startTeams(t, options{})
 	const event = `{"kind":"policy","group":"team-a","actor":"a","reason":"x",%s}`
 	const target = `"policy":{},"targets":[{"name":"cm","kind":"k8s/configmap","layout":"json","namespace":%q,"object":"leaders"}]`
@@ -111,6 +113,7 @@ func (c *countingHeartbeats) Renew(context.Context, alive.Key, alive.Heartbeat, 
 }
 
 func TestFindingsAndFailoversStayInScope(t *testing.T) {
+	t.Parallel()
 	m := startTeams(t, options{})
 	const story = `{"kind":"join","group":"%[1]s","candidate":"%[2]s-2","incarnation":"1","components":["%[2]s"]}
 {"kind":"grant","group":"%[1]s","component":"%[2]s","candidate":"%[2]s-1","session":"S"}
@@ -133,6 +136,7 @@ func TestFindingsAndFailoversStayInScope(t *testing.T) {
 
 // Every name and text outside the reader's rule has the word "hidden".
 func TestReaderOfOneComponent(t *testing.T) {
+	t.Parallel()
 	m := startTeams(t, options{})
 	const story = `{"kind":"join","group":"%[1]s","candidate":"%[2]s-1","incarnation":"1","components":["%[2]s"]}
 {"kind":"join","group":"%[1]s","candidate":"%[2]s-2","incarnation":"1","components":["%[2]s"]}
@@ -189,6 +193,7 @@ func TestReaderOfOneComponent(t *testing.T) {
 }
 
 func TestFilteredStreamEndsWithItsRules(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t, access.Rule{Role: "observer", To: []string{"token:alice"}, Groups: []string{"a", "b"}})
 	var current atomic.Pointer[access.Control]
 	current.Store(control)
@@ -203,6 +208,7 @@ func TestFilteredStreamEndsWithItsRules(t *testing.T) {
 }
 
 func TestAttributesAreLowerCase(t *testing.T) {
+	t.Parallel()
 	m := startTeams(t, options{})
 	const event = `{"specversion":"1.0","id":"1","source":"operator/b","type":"leadership.pause.v1","subject":"g",` +
 		`"data":{"actor":"b","reason":"x"},%q:"token:b"}`
@@ -213,6 +219,7 @@ func TestAttributesAreLowerCase(t *testing.T) {
 }
 
 func TestDefaultApprovalsHoldTheFirstOrder(t *testing.T) {
+	t.Parallel()
 	defaults := policy.Default()
 	defaults.Approvals.Orders = []string{"policy", "pause"}
 	m := startTeams(t, options{
@@ -233,6 +240,7 @@ func (namesInHeader) Authenticate(r *http.Request) (*access.Identity, error) {
 }
 
 func TestApprovalNeedsAnotherPerson(t *testing.T) {
+	t.Parallel()
 	m := &team{start(t, options{access: &access.Control{
 		Authenticators: []access.Authenticator{namesInHeader{}}, Rules: access.Rules{{Role: "admin", To: []string{"*"}}},
 	}}), map[string]string{
@@ -253,6 +261,7 @@ func TestApprovalNeedsAnotherPerson(t *testing.T) {
 }
 
 func TestWithdrawNeedsApproval(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	const lead = `{"kind":"confirm","group":"shop","component":"web","candidate":"web-1","session":"S","address":"x","attempt":%d}`
 	const withdraw = `{"kind":"withdraw","group":"shop","component":"web","reason":"x",%s}`

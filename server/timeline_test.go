@@ -13,6 +13,7 @@ import (
 )
 
 func TestTimeline(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	grant := func(component, candidate, session string) string {
 		return `{"kind":"grant","group":"g","component":"` + component + `","candidate":"` + candidate + `","session":"` + session + `"}`
@@ -61,6 +62,7 @@ func TestTimeline(t *testing.T) {
 
 // The timeline has the alerts of its components, and of no others.
 func TestTimelineMarks(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	h.appendAll(`{"kind":"grant","group":"g","component":"a","candidate":"x","session":"1"}`,
 		`{"kind":"grant","group":"g","component":"a","candidate":"y","session":"2"}`,
@@ -92,6 +94,7 @@ func TestTimelineTables(t *testing.T) {
 }
 
 func TestTimelineIsIndexedWithoutARequest(t *testing.T) {
+	t.Parallel()
 	var started *server.Server
 	h := start(t, options{
 		initialView: func(h *harness) *view.View { return h.journalOf(30, 10, 20) },

@@ -53,6 +53,7 @@ func (m *team) postChunked(name, body string) int {
 }
 
 func TestRightsAreCheckedBeforeTheBody(t *testing.T) {
+	t.Parallel()
 	control, tokens := newControl(t,
 		access.Rule{Role: "observer", To: []string{"token:viewer"}}, access.Rule{Role: "admin", To: []string{"token:nobody"}})
 	control.Rules = control.Rules[:1]
@@ -64,6 +65,7 @@ func TestRightsAreCheckedBeforeTheBody(t *testing.T) {
 }
 
 func TestUploadsInProgress(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	padded := joinFor("web-1", "web") + strings.Repeat(" ", 100<<10)
 	m.expectAnnounced(413, "web-1", 16<<20+1)
@@ -83,6 +85,7 @@ func TestUploadsInProgress(t *testing.T) {
 }
 
 func TestLimitOfBytes(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{}, access.Limit{To: []string{"*"}, Bytes: 100})
 	for name, post := range map[string]func(body string) int{
 		"web-1": func(body string) int { return m.postChunked("web-1", body) },
@@ -98,6 +101,7 @@ func TestLimitOfBytes(t *testing.T) {
 }
 
 func TestPageEndsByBytes(t *testing.T) {
+	t.Parallel()
 	h := start(t, options{})
 	var events []string
 	for i := range 20 {
@@ -121,6 +125,7 @@ func TestPageEndsByBytes(t *testing.T) {
 
 // Older agents and other clients send the output of their checks as it is.
 func TestReasonsLoseTheirSecrets(t *testing.T) {
+	t.Parallel()
 	m := startTeam(t, options{})
 	token := m.tokens["web-1"]
 	m.expect(201, "web-1", "POST /v1/events", joinFor("web-1", "web")+fmt.Sprintf(`

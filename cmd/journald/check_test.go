@@ -141,6 +141,7 @@ func TestCheckOfAStartingServer(t *testing.T) {
 }
 
 func TestCheckWhenNobodyCouldBeElected(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "join", "demo", "candidate=web-1", "incarnation=1", "components=web")
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")

@@ -418,6 +418,7 @@ func TestTermination(t *testing.T) {
 
 // Files with a byte order mark are read, and so are those in UTF-16.
 func TestEventsFromWindows(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	event := `{"kind":"grant","group":"demo","component":"web","candidate":"web-1","session":"S1"}` + "\r\n"
 	r := call(t.Context(), "\ufeff"+event, s.environ, "publish", "-f", "-", "--wait", "applied")
@@ -431,6 +432,7 @@ func TestEventsFromWindows(t *testing.T) {
 }
 
 func TestReload(t *testing.T) {
+	t.Parallel()
 	name := filepath.Join(t.TempDir(), "journald.yaml")
 	write := func(text string) { require.NoError(t, os.WriteFile(name, []byte(text), 0o600)) }
 	write("groups: [{name: one}]\n")
@@ -497,6 +499,7 @@ groups:
 }
 
 func TestCompletion(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
 	require.Contains(t, s.must("__complete", "describe", "de"), "demo/web\n")

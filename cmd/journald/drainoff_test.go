@@ -15,6 +15,7 @@ import (
 )
 
 func TestDrainOfAHostThatIsOff(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(`groups:
   - {name: silent, policy: {election: managed, confirmWithin: 1h, lease: {duration: 1h, renewEvery: 100ms}}}

@@ -17,6 +17,7 @@ import (
 
 // One of the components has no standby. It stays, and keeps no other from moving.
 func TestDrainInWaves(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	var components []string
 	for i := range operate.ManyMoves + 1 {

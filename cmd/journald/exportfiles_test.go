@@ -9,6 +9,7 @@ import (
 )
 
 func TestExportDataChecksRedact(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	serve(t, "--data", data).end(cli.ErrTerminated)
 	r := call(t.Context(), "", nil, "export", "--data", data, "--redact", "actor")

@@ -196,6 +196,7 @@ func TestExcludeAndPause(t *testing.T) {
 // An order for an unknown candidate is refused as a typing error, with the
 // command that accepts it.
 func TestOrderForUnknownCandidate(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	r := s.run("exclude", "demo", "wbe-2", "--reason", "x", "--actor", "alice")
@@ -246,6 +247,7 @@ func TestOrdersExitCodes(t *testing.T) {
 }
 
 func TestOrderCompletion(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	s.must("exclude", "demo", "web-3", "--reason", "x")
@@ -261,6 +263,7 @@ func TestOrderCompletion(t *testing.T) {
 }
 
 func TestInterruptedTransfer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.addCandidates()
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -37,6 +37,7 @@ func TestPasswordsAreNotPrinted(t *testing.T) {
 // At its start a server prints the URL of its NATS servers without the
 // password.
 func TestStartPrintsNoPassword(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "journald.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
 	url := strings.Replace(natsenv.Cluster(t, 1).URL(), "://", "://bob:secret@", 1)

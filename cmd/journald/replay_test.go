@@ -95,6 +95,7 @@ func TestGapsOutsideJournal(t *testing.T) {
 // A component whose leader has released has no leader, although its term is
 // open.
 func TestReleasedLeader(t *testing.T) {
+	t.Parallel()
 	const released = lostOnce + `
   - advance: 1m
   - release: {component: rest, session: S2, reason: shutdown}
@@ -257,6 +258,7 @@ func TestWhyWithFile(t *testing.T) {
 
 // With a server, an open gap lasts until now.
 func TestReplayServer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
 	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
 	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1", "--wait", "applied")

@@ -13,6 +13,7 @@ import (
 )
 
 func TestStatusOfASingleInstance(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--instance", "one")
 	s.awaitText("/readyz?verbose", "[+] leases: can be renewed")
 	s.awaitText("/readyz?verbose", "[+] copies: 1 of 1")

@@ -76,6 +76,7 @@ func TestDowntimeIsUnknown(t *testing.T) {
 }
 
 func TestNoElectionIsNoAnswer(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.must("publish", "pause", "ns", "actor=alice", "reason=test")
 	gaps := s.run("replay", "--gaps")

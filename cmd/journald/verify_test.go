@@ -193,6 +193,7 @@ func TestVerifyWithDifferentTarget(t *testing.T) {
 
 // With an unreadable target the exit code is not 0.
 func TestVerifyWithoutCluster(t *testing.T) {
+	t.Parallel()
 	s := serveWithoutCluster(t)
 	r := s.run("verify")
 	require.Equal(t, cli.ExitUnreachable, r.code, r.out+r.err)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestLogInJSONHasNoOtherLines(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--data", t.TempDir(), "--log-format", "json")
 	require.Contains(t, s.log.String(), s.url)
 	for line := range strings.Lines(s.log.String()) {
@@ -23,6 +24,7 @@ func TestLogInJSONHasNoOtherLines(t *testing.T) {
 }
 
 func TestLogInJSONHasTheFatalError(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	serve(t, "--data", data)
 	r := call(t.Context(), "", nil, "serve", "--data", data, "--listen", "127.0.0.1:0", "--log-format", "json")
