@@ -202,14 +202,17 @@ func (c *Component) newestTerm() (session, candidate string) {
 	return "", ""
 }
 
-// keepClaim stores a claim, and drops those that can order nothing any more. So a
-// component whose terms end in order has one.
-func (c *Component) keepClaim(n *claim) {
+func (c *Component) keepClaim(n *claim) { *c.addClaim(n.Session) = *n }
+
+// addClaim returns the empty place for a session's claim, and drops those that can order nothing
+// any more. So a component whose terms end in order has one.
+func (c *Component) addClaim(session string) *claim {
 	e := c.mutableEvidence()
 	if len(e.Claims) > 0 {
-		c.makeRoomFor(n.Session)
+		c.makeRoomFor(session)
 	}
-	e.Claims = append(e.Claims, *n)
+	e.Claims = append(e.Claims, claim{})
+	return &e.Claims[len(e.Claims)-1]
 }
 
 func (c *Component) makeRoomFor(session string) {

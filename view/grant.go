@@ -162,6 +162,7 @@ func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgem
 		return result
 	}
 
+	n.HadTerm = true
 	ended := c.endedSession(d.Session)
 	confirm := c.Evidence.takeConfirm(d.Session, d.Candidate)
 	isCorrection := ended != nil || r.hasFallen
@@ -183,7 +184,7 @@ func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgem
 		origin = originGuess
 	}
 	f.beginTerm(d, false, origin)
-	n.HadTerm, c.Term.Attempts = true, append(c.Term.Attempts, attempts...)
+	c.Term.Attempts = append(c.Term.Attempts, attempts...)
 	f.endPredecessor(n)
 	f.view.lendEvidence(c)
 	c.keepClaim(n)

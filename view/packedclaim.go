@@ -16,14 +16,15 @@ func (v *View) unpackClaim(c *Component) {
 	if p.Heard == 0 {
 		return
 	}
-	k := claim{Stated: p.Stated, Heard: p.Heard, Events: eventHashes{p.Event}, HadTerm: true, IsOver: p.IsOver}
-	k.Session, k.Candidate = c.newestTerm()
+	v.lendEvidence(c)
+	session, candidate := c.newestTerm()
+	k := c.addClaim(session) // filled in place, since a copy stalls the processor
+	k.Session, k.Candidate, k.HadTerm, k.IsOver = session, candidate, true, p.IsOver
+	k.Stated, k.Heard, k.Events[0] = p.Stated, p.Heard, p.Event
 	if p.HasLock && len(c.Locks) > 0 {
 		k.Lock = c.Locks[0]
 	}
-	v.lendEvidence(c)
 	c.Claim = packedClaim{}
-	c.keepClaim(&k)
 }
 
 // lendEvidence spares a claim that will probably be packed again its allocations.
