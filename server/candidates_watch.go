@@ -1,8 +1,11 @@
 package server
 
 import (
+	"cmp"
+	"context"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/service"
@@ -21,20 +24,49 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	ctx, end, err := s.beginStream(r, s.candidateStreams, catchUpWithClient)
-	if err != nil {
-		return err
-	}
-	defer end()
 	watch := service.CandidateWatch{OnlyChanges: prefers(r, api.Changes), KeepAliveEvery: api.KeepAliveInterval}
 	if prefers(r, api.QuickKeepAlive) {
 		watch.KeepAliveEvery = api.QuickKeepAliveInterval
 		w.Header().Set("Preference-Applied", api.QuickKeepAlive)
+		connected, stop := s.untilCutOff(r.Context())
+		defer stop()
+		r = r.WithContext(connected)
 	}
+	if r.Context().Err() != nil {
+		return context.Cause(r.Context())
+	}
+
+	ctx, end, err := s.beginStream(r, s.candidateStreams, catchUpWithClient)
+	if err != nil {
+		return cmp.Or(context.Cause(r.Context()), err)
+	}
+	defer end()
 	out := s.newEventStream(w)
 	defer out.release()
 	s.service.WatchCandidate(ctx, out, r.PathValue("group"), r.PathValue("candidate"), watch)
 	return nil
+}
+
+// untilCutOff returns a context that ends with a 503 when this instance hears no majority of its cluster.
+// The others may go on electing, so a candidate that knows them must not wait until the view is stale.
+func (s *Server) untilCutOff(parent context.Context) (ctx context.Context, stop func()) {
+	member, ok := s.opts.Cluster.(interface{ UntilCutOff() context.Context }) // Cluster is released without it
+	if !ok {
+		return parent, func() {}
+	}
+	ctx, cancel := context.WithCancelCause(parent)
+	cutOff := func() {
+		problem := api.NewError(http.StatusServiceUnavailable, "stale",
+			"this instance hears no majority of its cluster, and may miss grants; ask another instance")
+		problem.RetryAfter = time.Second
+		cancel(problem)
+	}
+	contact := member.UntilCutOff()
+	if contact.Err() != nil {
+		cutOff()
+	}
+	forget := context.AfterFunc(contact, cutOff)
+	return ctx, func() { forget(); cancel(nil) }
 }
 
 // prefers reports whether a header Prefer has a value. A proxy may have joined several with commas.

@@ -118,6 +118,40 @@ func TestNoStandingWithoutTheJournal(t *testing.T) {
 	})
 }
 
+type clusterWithContact struct {
+	fakeCluster
+	contact context.Context
+}
+
+func (c *clusterWithContact) UntilCutOff() context.Context { return c.contact }
+
+// The majority may elect meanwhile. A candidate without another server is best off where it is.
+func TestCutOffInstanceSendsCandidatesToTheOthers(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		contact, cutOff := context.WithCancel(t.Context())
+		defer cutOff()
+		h := start(t, options{cluster: &clusterWithContact{contact: contact}})
+		alone := h.watchStanding(jm1, "")
+		alone.standing()
+		const prefer = "changes, quick-keep-alive"
+		following, waiting := make(chan answer, 1), make(chan answer, 1)
+		go func() { following <- h.do("GET", jm1+"/watch", "", "", "Prefer", prefer) }()
+		go func() { waiting <- h.do("GET", jm1+"/watch", "", "", "Prefer", prefer, "Last-Event-ID", "1000") }()
+		virtual.Advance(3 * time.Second)
+
+		cutOff()
+		began := time.Now()
+		require.Equal(t, 3, strings.Count((<-following).body, ": still here"))
+		require.Contains(t, problemOf(t, <-waiting).Detail, "hears no majority")
+		require.Contains(t, problemOf(t, h.do("GET", jm1+"/watch", "", "", "Prefer", prefer)).Detail, "hears no majority")
+		require.Zero(t, time.Since(began))
+
+		virtual.Advance(5 * time.Second)
+		h.appendAll(joinJM1)
+		require.True(t, alone.standing().Joined)
+	})
+}
+
 // Several changes may arrive as one event, but the last event has the final
 // standing.
 func TestLastEventHasTheFinalStanding(t *testing.T) {

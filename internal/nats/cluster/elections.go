@@ -212,6 +212,21 @@ func (m *Member) isIdle(ctx context.Context, name string, g natsserver.Group) bo
 	}) == nil
 }
 
+// contact is a period in which a member hears a majority of its cluster.
+type contact struct {
+	ctx context.Context
+	end context.CancelFunc
+}
+
+func newContact() *contact {
+	c := &contact{}
+	c.ctx, c.end = context.WithCancel(context.Background())
+	return c
+}
+
+// UntilCutOff returns a context that ends when this member hears no majority of its cluster.
+func (m *Member) UntilCutOff() context.Context { return m.contact.Load().ctx }
+
 // withdrawWithoutMajority makes a member that is cut off stop leading, and sends
 // its NATS clients to the others.
 //
@@ -225,6 +240,11 @@ func (e *elections) withdrawWithoutMajority(ctx context.Context, groups map[stri
 		e.logger.WarnContext(ctx, "this member hears no majority of its cluster, and disconnects its NATS clients")
 	}
 	e.hadMajority = hasMajority
+	if contact := e.contact.Load(); !hasMajority {
+		contact.end()
+	} else if contact.ctx.Err() != nil {
+		e.contact.Store(newContact())
+	}
 	if hasMajority {
 		e.droppedAt = time.Time{}
 	}

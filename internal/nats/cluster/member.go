@@ -72,12 +72,14 @@ type Member struct {
 
 	copiesError atomic.Pointer[error]
 	isFull      atomic.Bool // see room
+	contact     atomic.Pointer[contact]
 }
 
 // New returns a member, if the options are valid.
 func New(opts Options) (*Member, error) {
 	m := &Member{opts: opts, name: opts.Server.Name, logger: opts.Server.Logger, stop: func() {}}
 	m.copiesError.Store(new(errors.New("they have not been checked yet")))
+	m.contact.Store(newContact())
 	m.admission = &admission{logger: m.logger, callers: map[string]time.Time{}}
 	opts.Server.PrepareDataDir, opts.Server.Admission = m.prepareDataDir, m.admission
 
