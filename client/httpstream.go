@@ -143,6 +143,8 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 		f.client.reconnects.Add(1)
 	}
 	f.everConnected = true
+	// The server before it may be cut off, and would hold up the confirm of a grant that this one brings.
+	f.client.preferredServer.Store(int64(index))
 
 	keepAliveEvery := api.KeepAliveInterval
 	if response.Header.Get("Preference-Applied") == api.QuickKeepAlive {

@@ -76,3 +76,21 @@ func TestLeaderFollowsSoonAfterAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestRequestsGoToTheServerOfTheStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var renewedAt string
+		c := openDelayed(t, func(r *http.Request) time.Duration {
+			if r.Method == http.MethodPut {
+				renewedAt = r.URL.Host
+			} else if r.URL.Host == "a" {
+				return -1
+			}
+			return 0
+		})
+		require.Equal(t, io.EOF, c.Follow(t.Context(), "k", func(Standing) error { return io.EOF }))
+		_, err := c.Renew(t.Context(), alive.Key{}, alive.Heartbeat{}, 0)
+		require.NoError(t, err)
+		require.Equal(t, "b", renewedAt)
+	})
+}
