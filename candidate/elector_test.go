@@ -65,6 +65,32 @@ func TestElectedLeaderIsRecordedAndYields(t *testing.T) {
 }
 
 // The latch serves its candidates in turn, so b would follow a.
+// The observer has not seen the candidate's grant yet, so its own renames the term (rule OneHolding).
+func TestLeaderYieldsATermWithTheSessionOfAnObserver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim, latch := newSimulation(t, policy.Default()), newLatch()
+		a := startService(t, sim, "a", latch.configure)
+		sim.waitFor(t, "a leads", isLedBy("a"))
+		b := startService(t, sim, "b", latch.configure)
+		sim.waitFor(t, "b has joined", hasJoined("b"))
+		reportPass(sim, "a", "b")
+		sim.update(func() {
+			for _, data := range []journal.Data{
+				&journal.Grant{Candidate: "a", Session: "observed"},
+				&journal.Confirm{Candidate: "a", Session: "observed", Address: "a", Attempt: 1},
+			} {
+				sim.store(journal.Event{ID: newID(), Source: "observer/kubernetes", Group: group, Component: "web", Time: time.Now(), Data: data})
+			}
+		})
+		sim.readGroup(func(g *view.Group) { require.Equal(t, "observed", g.Components["web"].Term.Session) })
+
+		sim.transfer("b")
+		time.Sleep(5 * time.Second)
+		require.True(t, b.isLeading())
+		require.ErrorAs(t, a.lastCause(t), new(*Yielded))
+	})
+}
+
 func TestOrdersSteerAnElector(t *testing.T) {
 	for name, order := range map[string]func(*simulation){
 		"transfer": func(sim *simulation) { sim.transfer("c") },

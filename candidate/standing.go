@@ -100,11 +100,14 @@ func (c *candidate) reconcileTerms(s *client.Standing) {
 		case c.cfg.Elector != nil:
 			// The journal can't end an external leadership. Have the term
 			// reported again, unless the journal still shows us as the holder.
-			_, isHeld := slices.BinarySearchFunc(s.Terms, t.term.Component, func(held client.Term, component string) int {
+			i, isHeld := slices.BinarySearchFunc(s.Terms, t.term.Component, func(held client.Term, component string) int {
 				return strings.Compare(held.Component, component)
 			})
 			if !isHeld || t.predatesRestore {
 				t.notifyClosed()
+			} else if c.terms[s.Terms[i].Session] == nil {
+				// An observer has reported the same holding a moment later, so the term has its session.
+				c.obeyYield(t, s.Terms[i].Yield, &s.Policy)
 			}
 		case t.state == termEnded, c.cfg.OtherProcess:
 			// No work is running in this process, so forget the term.
@@ -131,12 +134,16 @@ func (c *candidate) applyTerm(granted *client.Term, p *policy.Policy) {
 	if t.term.managed && p.Election != policy.Managed {
 		t.stopWork(fmt.Errorf("the group's election is now %s: %w", p.Election, ErrTermOver))
 	}
+	c.obeyYield(t, granted.Yield, p)
+}
 
-	if granted.Yield == nil || t.state != termOpen {
+// obeyYield begins to give up a term, unless the yield is nil or under way.
+func (c *candidate) obeyYield(t *termRun, yield *client.Yield, p *policy.Policy) {
+	if yield == nil || t.state != termOpen {
 		return
 	}
 	t.state = termYielding
-	order := *granted.Yield
+	order := *yield
 	within := time.Duration(p.Lease.ReleaseWithin)
 	if c.cfg.OtherProcess {
 		c.tasks.Go(func() { t.yieldOtherProcess(order) })
