@@ -42,16 +42,19 @@ test: ### run the tests that need only Go, in a few minutes
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
 	@$(MAKE) --no-print-directory test-rest
 
-# Faults and chaos mostly wait. The linter and the compiler get the time that they leave.
+# Faults and chaos mostly wait. The linter and the release get the time that they leave.
 # Each platform of a release compiles all dependencies again, so only make test-release has all six.
 .PHONY: test-rest
 test-rest: export PLATFORMS = linux/$(shell go env GOARCH)
 test-rest: testenv
 	@$(MAKE) --no-print-directory test-servers
-	@nice chrt --idle 0 $(MAKE) --no-print-directory lint precompile >bin/lint.log 2>&1 & \
-		failed=0; $(MAKE) --no-print-directory test-faults chaos || failed=1; \
-		wait $$! || { cat bin/lint.log; failed=1; }; exit $$failed
-	@$(MAKE) --no-print-directory test-release
+	@$(call BESIDE,test-faults,lint precompile)
+	@$(call BESIDE,chaos,test-release)
+
+# BESIDE runs targets, and others at idle priority. bin/idle.log has the output of these.
+BESIDE = nice chrt --idle 0 $(MAKE) --no-print-directory $(2) >bin/idle.log 2>&1 & \
+	failed=0; $(MAKE) --no-print-directory $(1) || failed=1; \
+	wait $$! || { cat bin/idle.log; failed=1; }; exit $$failed
 
 # The suites in test/ start journald as a process, into which the race detector of a
 # test can't see. Nor has it anything to find in the packages that only compute.
@@ -72,21 +75,24 @@ test-servers: testenv build elector releases race-packages ## run the tests on r
 race-packages:
 	@go list -export -test -deps -tags servers $(NO_INLINING) $(RACE) $(CONCURRENT) >/dev/null
 
-# Two packages run again, because the race detector leaves out their random cases.
 .PHONY: test-processes
 test-processes: build elector java
 	@failed=0; \
 	(cd kube && $(PLAINTEST) -modfile=newest.mod ./...) || failed=1; \
-	$(PLAINTEST) -tags servers $(SEQUENTIAL:%=./%) || failed=1; \
-	$(PLAINTEST) ./scenario ./internal/node/offline || failed=1; \
 	test/select servers none ./test/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
-	test/select servers 'none servers,race' $(CONCURRENT) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed
 
+# The tests that the race detector leaves out follow it, since the other lane is longer.
+# Two packages run again for their random cases.
 .PHONY: test-race
 test-race: build elector releases
-	@$(GOTEST) -p 3 -tags servers $(RACE) $(CONCURRENT)
-	@$(GOTEST) $(RACE) -run Concurrent ./view
+	@failed=0; \
+	$(GOTEST) -p 3 -tags servers $(RACE) $(CONCURRENT) || failed=1; \
+	$(GOTEST) $(RACE) -run Concurrent ./view || failed=1; \
+	$(PLAINTEST) -tags servers $(SEQUENTIAL:%=./%) || failed=1; \
+	$(PLAINTEST) ./scenario ./internal/node/offline || failed=1; \
+	test/select servers 'none servers,race' $(CONCURRENT) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
+	exit $$failed
 
 # The suites in test/load flood a server or start dozens of programs, so each runs alone.
 .PHONY: test-faults

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/client"
@@ -78,7 +77,9 @@ func TestConnectedClientsLeaveAHungServerWithinThreeSeconds(t *testing.T) {
 				return err
 			})
 		}
-		assert.ErrorIs(t, err, context.Canceled)
+		if t.Context().Err() == nil {
+			t.Error(err)
+		}
 	}
 	for name, follow := range map[string]func(*testing.T, string, io.Writer){
 		"candidate": candidate,

@@ -26,11 +26,11 @@ type Servers struct {
 	Prefer func(index int)                           // is given one that answers, before a context ends
 }
 
-// Guard returns a context that ends if a server hangs. The first probe is made
-// when the timer fires, so data from the server should reset it.
-func (s Servers) Guard(parent context.Context, index int) (ctx context.Context, overdue *time.Timer, stop func()) {
+// Guard returns a context that ends if a server hangs, a timer, and a function that ends the
+// guard. The first probe is made when the timer fires, so data from the server should reset it.
+func (s Servers) Guard(parent context.Context, index int) (context.Context, *time.Timer, func()) {
 	ctx, cancel := context.WithCancelCause(parent)
-	overdue = time.NewTimer(OverdueAfter)
+	overdue := time.NewTimer(OverdueAfter)
 	if s.Count > 1 {
 		go func() {
 			for {

@@ -220,7 +220,7 @@ type contact struct {
 
 func newContact() *contact {
 	c := &contact{}
-	c.ctx, c.end = context.WithCancel(context.Background())
+	c.ctx, c.end = context.WithCancel(context.Background()) //nolint:forbidigo // only the loss of the majority ends it
 	return c
 }
 
