@@ -244,5 +244,5 @@ func (c *Component) knowsPredecessorOf(k *claim) bool {
 
 func (c *Component) hadTerm(session string) bool {
 	s := c.endedSession(session)
-	return s != nil && s.hadTerm()
+	return s != nil && s.Epoch != 0 // s.hadTerm would copy the session
 }
