@@ -85,7 +85,8 @@ func TestLeaderYieldsATermWithTheSessionOfAnObserver(t *testing.T) {
 		sim.readGroup(func(g *view.Group) { require.Equal(t, "observed", g.Components["web"].Term.Session) })
 
 		sim.transfer("b")
-		time.Sleep(5 * time.Second)
+		sim.waitFor(t, "b leads", isLedBy("b"))
+		synctest.Wait()
 		require.True(t, b.isLeading())
 		require.ErrorAs(t, a.lastCause(t), new(*Yielded))
 	})
