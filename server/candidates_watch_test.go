@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -149,6 +150,29 @@ func TestCutOffInstanceSendsCandidatesToTheOthers(t *testing.T) {
 		virtual.Advance(5 * time.Second)
 		h.appendAll(joinJM1)
 		require.True(t, alone.standing().Joined)
+	})
+}
+
+// A leader that has stopped for journald's outage learns of its next grant from this stream.
+func TestStreamBeginsAsSoonAsTheViewIsCurrent(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		var isBack atomic.Bool
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+			if !isBack.Load() {
+				return server.JournalSize{}, errors.New("no servers")
+			}
+			return server.JournalSize{}, nil
+		}})
+		h.until("the view is stale", func() bool { return strings.Contains(h.do("GET", restLeader, "", "").body, "problem:stale") })
+
+		began := time.Now()
+		require.Equal(t, http.StatusServiceUnavailable, h.do("GET", jm1+"/watch", "", "").status)
+		require.Equal(t, 3*time.Second, time.Since(began), "clients would reconnect without a pause")
+
+		began = time.Now()
+		time.AfterFunc(time.Millisecond, func() { isBack.Store(true) })
+		require.Equal(t, "jm-1", h.watchStanding(jm1, "").standing().Candidate)
+		require.LessOrEqual(t, time.Since(began), 1100*time.Millisecond)
 	})
 }
 

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// unreachableDelay delays the end of a stream while the journal is
-	// unreachable. Otherwise thousands of clients would reconnect to this
-	// instance again and again.
-	unreachableDelay = 3 * time.Second
+	// staleViewWait is how long a new stream waits for a stale view to become current. If
+	// it were refused at once, thousands of clients would reconnect again and again.
+	staleViewWait = 3 * time.Second
+	staleViewPoll = 100 * time.Millisecond
 )
 
 // catchUpMode tells how recent the view must be before a stream begins.
@@ -45,8 +45,7 @@ func (s *Server) beginStream(
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := s.service.AwaitCurrentView(r.Context()); err != nil {
-		sleep.For(r.Context(), unreachableDelay)
+	if err := s.awaitViewForStream(r.Context()); err != nil {
 		return nil, nil, err
 	}
 
@@ -72,6 +71,17 @@ func (s *Server) beginStream(
 		return nil, nil, err
 	}
 	return ctx, end, nil
+}
+
+// awaitViewForStream returns as soon as the view is current, since a leader's work may wait for its stream.
+func (s *Server) awaitViewForStream(ctx context.Context) error {
+	err := s.service.AwaitCurrentView(ctx)
+	for waited := time.Duration(0); err != nil && waited < staleViewWait && sleep.For(ctx, staleViewPoll); waited += staleViewPoll {
+		if s.service.IsCurrent() {
+			return nil
+		}
+	}
+	return err
 }
 
 // checkLastEventTime refuses a client that has seen a record which this journal
