@@ -46,6 +46,20 @@ func (l *leaseTracker) watchStarted() {
 	}
 }
 
+// resumeAfter starts the leases again that a stall of this instance may have kept from being renewed.
+// Like a takeover, it can't tell a dead holder from one that has found no journald.
+func (l *leaseTracker) resumeAfter(stall time.Duration) {
+	for key, leases := range l.leases {
+		g := l.view.Group(key.group)
+		for _, lease := range leases {
+			if g != nil && !lease.expired && stall >= l.duration(g, lease)/2 {
+				lease.refreshRenewedAt = true
+				l.checkSoon(lease)
+			}
+		}
+	}
+}
+
 // watchLost suspends all expiries. Without a watch, a missing heartbeat says
 // nothing about its sender.
 func (l *leaseTracker) watchLost() {

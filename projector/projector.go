@@ -238,8 +238,9 @@ const (
 func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	p.mu.Lock()
 	now := p.now()
-	if !scope.active || time.Since(p.status.Ticked) > stallAfter {
+	if stall := time.Since(p.status.Ticked); !scope.active || stall > stallAfter {
 		p.core.resumedAt = now
+		p.core.leases.resumeAfter(stall)
 	}
 	work := p.core.Poll(now, time.Since(p.startedAt))
 	active := p.core.Active()

@@ -13,6 +13,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // No test waits for so long a lease.
@@ -109,4 +111,23 @@ func TestEndOfALeaderDuringAnOutageCostsNoLease(t *testing.T) {
 	serve(t, endless, args...)
 	standby.says("works as")
 	restarted.says("works as")
+}
+
+// A journald that wakes from a freeze finds all leases overdue, which is no fault of their holders.
+func TestFreezeOfJournaldElectsNoStandby(t *testing.T) {
+	t.Parallel()
+	server := serve(t, "{}")
+	u := userOf(t, server)
+	leader, standby := u.pair("shop")
+	server.Freeze()
+	leaseEnd := time.After(time.Duration(policy.Default().Lease.Duration))
+	leader.says("stopped leading").signal(syscall.SIGSTOP) // so that the standby is heard first
+	<-leaseEnd
+	server.Thaw()
+	standby.says("the lease is renewed again")
+	leader.signal(syscall.SIGCONT)
+
+	wait.Until(t, "one works again", func() bool { return strings.Count(leader.String()+standby.String(), "works as") == 2 })
+	require.NotRegexp(t, `grant \w+ candidate=b`, u.run(0, "get events"))
+	u.await("why shop/job", "journald itself was unavailable")
 }
