@@ -134,7 +134,8 @@ func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays
 	}
 	// After its return journald waits out one lease, and candidates need a moment to find it.
 	// If it had noticed the vacancy long before, its absence was not the reason.
-	if back := r.Find(grant.Projector).Time; back.After(since) && (noticed.IsZero() || noticed.After(back) || !hasJustJoined) {
+	back := r.Find(grant.Projector).Time
+	if back.After(since) && (noticed.IsZero() || back.Sub(noticed) < view.LongWait || !hasJustJoined) {
 		add(Unavailable, back, grant.Projector)
 		since = back.Add(lease)
 	}

@@ -15,40 +15,91 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// outageStory is a journal in which the candidate a leads until journald is down.
+type outageStory struct {
+	t       *testing.T
+	view    *view.View
+	records []journal.Record
+	cause   uint64 // of journald's next decision
+}
+
+const journaldSource, leaderSource = "projector/p", "candidate/a"
+
+func newOutageStory(t *testing.T) *outageStory {
+	s, rules := &outageStory{t: t, view: view.New()}, policy.Default()
+	rules.Election = policy.Managed
+	s.takeOver(0)
+	s.add(0, 0, "operator/o", "g", "", &journal.Policy{Policy: rules})
+	s.join(0)
+	s.cause = s.view.Sequence()
+	s.add(0, 0, journaldSource, "g", "c", &journal.Grant{Candidate: "a", Session: "0", Decision: s.decision()})
+	s.confirm(0, "0")
+	return s
+}
+
+// add appends an event that was sent and stored at these seconds.
+func (s *outageStory) add(sent, stored int, source, group, component string, data journal.Data) {
+	at := func(second int) time.Time { return time.Date(2026, 1, 1, 0, 0, second, 0, time.UTC) }
+	s.records = append(s.records, journal.Record{Sequence: s.view.Sequence() + 1, Time: at(stored), Event: journal.Event{
+		ID: fmt.Sprint(s.view.Sequence()), Source: source, Group: group, Component: component, Time: at(sent), Data: data,
+	}})
+	require.Equal(s.t, view.Applied, s.view.Apply(&s.records[len(s.records)-1]).Verdict)
+}
+
+func (s *outageStory) decision() *journal.Decision {
+	epoch, _ := s.view.Projector()
+	return &journal.Decision{Projector: epoch, Basis: s.view.Group("g").Version, Cause: []uint64{s.cause}}
+}
+
+func (s *outageStory) takeOver(at int) {
+	s.add(at, at, journaldSource, "_", "", &journal.Takeover{Instance: "p", Rules: view.Rules})
+}
+
+func (s *outageStory) join(at int) {
+	s.add(at, at, leaderSource, "g", "", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}})
+}
+
+func (s *outageStory) confirm(at int, session string) {
+	s.add(at, at, leaderSource, "g", "c", &journal.Confirm{Candidate: "a", Session: session, Address: "a", Attempt: 1})
+}
+
+func (s *outageStory) loseLease(sent, stored int, session string) {
+	s.add(sent, stored, leaderSource, "g", "c", &journal.Release{Session: session, Reason: "lost"})
+	s.cause = s.view.Sequence()
+}
+
+func (s *outageStory) grantAgain(at int, old, next string) {
+	s.add(at, at, journaldSource, "g", "c", &journal.Revoke{Session: old, Reason: "released", Decision: s.decision()})
+	s.add(at, at, journaldSource, "g", "c", &journal.Grant{Candidate: "a", Session: next, Decision: s.decision()})
+}
+
 // After journald's own outage, the first grant may reach a candidate that has no
 // lease yet. That term is no end of the downtime.
 func TestOutageOfJournald(t *testing.T) {
-	v, began := view.New(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	var records []journal.Record
-	add := func(sent, stored int, source, group, component string, data journal.Data) {
-		records = append(records, journal.Record{Sequence: v.Sequence() + 1, Time: began.Add(time.Duration(stored) * time.Second), Event: journal.Event{
-			ID: fmt.Sprint(v.Sequence()), Source: source, Group: group, Component: component, Time: began.Add(time.Duration(sent) * time.Second), Data: data,
-		}})
-		require.Equal(t, view.Applied, v.Apply(&records[len(records)-1]).Verdict)
-	}
-	decision := func() *journal.Decision {
-		epoch, _ := v.Projector()
-		return &journal.Decision{Projector: epoch, Basis: v.Group("g").Version, Cause: []uint64{v.Sequence()}}
-	}
-	const p, a = "projector/p", "candidate/a"
-	rules := policy.Default()
-	rules.Election = policy.Managed
-	add(0, 0, p, "_", "", &journal.Takeover{Instance: "p", Rules: view.Rules})
-	add(0, 0, "operator/o", "g", "", &journal.Policy{Policy: rules})
-	add(0, 0, a, "g", "", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}})
-	add(0, 0, p, "g", "c", &journal.Grant{Candidate: "a", Session: "0", Decision: decision()})
-	add(0, 0, a, "g", "c", &journal.Confirm{Candidate: "a", Session: "0", Address: "a", Attempt: 1})
-	add(30, 30, p, "_", "", &journal.Takeover{Instance: "p", Rules: view.Rules})
-	for i, stopped := range []int{13, 30} {
-		add(stopped, 30, a, "g", "c", &journal.Release{Session: fmt.Sprint(i), Reason: "lost"})
-		add(30, 30, p, "g", "c", &journal.Revoke{Session: fmt.Sprint(i), Reason: "released", Decision: decision()})
-		add(30, 30, p, "g", "c", &journal.Grant{Candidate: "a", Session: fmt.Sprint(i + 1), Decision: decision()})
-	}
-	add(30, 30, a, "g", "c", &journal.Confirm{Candidate: "a", Session: "2", Address: "a", Attempt: 1})
+	s := newOutageStory(t)
+	s.takeOver(30)
+	s.loseLease(13, 30, "0")
+	s.grantAgain(30, "0", "1")
+	s.loseLease(30, 30, "1")
+	s.grantAgain(30, "1", "2")
+	s.confirm(30, "2")
 
 	require.Equal(t, "a has led since 00:00:30 UTC. a lost its lease at 00:00:13 UTC. "+
 		"A term of a followed, which ended before its work began. Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.",
-		explainFor(t, records, "c", "").Summary())
+		explainFor(t, s.records, "c", "").Summary())
+}
+
+// An instance that returns stores events a moment before its takeover.
+func TestOutageIsNamedIfTheReleaseOvertakesTheTakeover(t *testing.T) {
+	s := newOutageStory(t)
+	s.loseLease(13, 30, "0")
+	s.takeOver(30)
+	s.join(30)
+	s.grantAgain(30, "0", "1")
+	s.confirm(30, "1")
+
+	require.Equal(t, "a has led since 00:00:30 UTC. a lost its lease at 00:00:13 UTC. "+
+		"Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.", explainFor(t, s.records, "c", "").Summary())
 }
 
 func TestDeadStandbyIsNotAble(t *testing.T) {
