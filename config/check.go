@@ -101,7 +101,7 @@ func (c *checker) listen(key, address string) {
 	}
 	if !c.e.Insecure && !loopback(host) && !secured {
 		c.fail(key, "%s can be reached from other machines, without authentication; "+
-			"listen on 127.0.0.1, configure %s, or set insecure: true if the network restricts access",
+			"listen on 127.0.0.1, configure %s, or set the top-level key insecure: true if the network restricts access",
 			address, remedy)
 	}
 }
@@ -132,7 +132,7 @@ func (c *checker) access() {
 	c.require("nats.cluster.ca",
 		c.e.NATS.Cluster.Listen == "" || c.e.NATS.Cluster.CA != "" || c.e.Insecure,
 		"is missing, so whoever reaches nats.cluster.listen has all rights; set it, "+
-			"or set insecure: true if the network restricts access")
+			"or set the top-level key insecure: true if the network restricts access")
 }
 
 func loopback(host string) bool {
