@@ -42,13 +42,12 @@ test: ### run the tests that need only Go, in a few minutes
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
 	@$(MAKE) --no-print-directory test-rest
 
-# Faults and chaos mostly wait. The linter and the release get the time that they leave.
+# The linter and the release get the time that tests leave while they wait.
 # Each platform of a release compiles all dependencies again, so only make test-release has all six.
 .PHONY: test-rest
 test-rest: export PLATFORMS = linux/$(shell go env GOARCH)
 test-rest: testenv
-	@$(MAKE) --no-print-directory test-servers
-	@$(call BESIDE,test-faults,lint precompile)
+	@$(call BESIDE,test-servers test-faults,lint precompile)
 	@$(call BESIDE,chaos,test-release)
 
 # BESIDE runs targets, and others at idle priority. bin/idle.log has the output of these.
@@ -94,14 +93,16 @@ test-race: build elector releases
 	test/select servers 'none servers,race' $(CONCURRENT) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
 	exit $$failed
 
-# The suites in test/load flood a server or start dozens of programs, so each runs alone.
+# The tests of packages run beside the suites in test/, since both mostly wait.
+# Those in test/load flood a server or start dozens of programs, so each runs alone.
 .PHONY: test-faults
 test-faults: TAGS = servers,faults
 test-faults: testenv build elector releases ## run the tests with long outages, kills and freezes
 	@failed=0; \
+	{ test/select $(TAGS) servers $(call OUTSIDE_TEST,$(TAGS)) | xargs -r $(GOTEST) -p 1 $(RACE); } & \
 	test/select $(TAGS) servers $$(go list -find -tags $(TAGS) ./test/... | grep -v /test/load/) | xargs -r $(PLAINTEST) -p 2 || failed=1; \
+	wait $$! || failed=1; \
 	test/select $(TAGS) servers ./test/load/... | xargs -r $(PLAINTEST) -p 1 || failed=1; \
-	test/select $(TAGS) servers $(call OUTSIDE_TEST,$(TAGS)) | xargs -r $(GOTEST) -p 1 $(RACE) || failed=1; \
 	exit $$failed
 
 .PHONY: elector
