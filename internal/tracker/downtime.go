@@ -171,6 +171,15 @@ func (r *Reader) noticedAt(last *Outline) time.Time {
 	if last.Note.Lapse != nil {
 		return last.Note.Lapse.RecordedAt
 	}
+	// Once another term has ended, only the revoke still cites the stop.
+	if revoke := journal.RevokeOf(r.Find(last.Ended).Event.Data); last.Note.Stop == 0 && revoke != nil && revoke.Decision != nil {
+		for _, cause := range revoke.Cause {
+			switch record := r.Find(cause); record.Event.Data.(type) {
+			case *journal.Release, *journal.Leave:
+				return record.Time
+			}
+		}
+	}
 	return r.Find(last.Note.Stop).Time
 }
 

@@ -102,6 +102,20 @@ func TestOutageIsNamedIfTheReleaseOvertakesTheTakeover(t *testing.T) {
 		"Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.", explainFor(t, s.records, "c", "").Summary())
 }
 
+// A freeze that ends without a takeover leaves no record, and is no fault of a standby.
+func TestShortFreezeBlamesNoStandby(t *testing.T) {
+	s := newOutageStory(t)
+	s.loseLease(13, 17, "0")
+	s.grantAgain(17, "0", "1")
+	s.join(17)
+	s.loseLease(17, 17, "1")
+	s.grantAgain(17, "1", "2")
+	s.confirm(17, "2")
+
+	require.Equal(t, "a has led since 00:00:17 UTC. a lost its lease at 00:00:13 UTC. The cause is not known. "+
+		"A term of a followed, which ended before its work began. Nobody led for 4 s.", explainFor(t, s.records, "c", "").Summary())
+}
+
 func TestDeadStandbyIsNotAble(t *testing.T) {
 	f := NewFold("g", "rest")
 	for _, r := range scenariotest.Text(t, "name: x\n"+managed(withLeader)) {
