@@ -42,12 +42,13 @@ test: ### run the tests that need only Go, in a few minutes
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
 	@$(MAKE) --no-print-directory test-rest
 
-# The linter and the release get the time that tests leave while they wait.
+# Faults and chaos mostly wait. The linter and the release get the time that they leave.
 # Each platform of a release compiles all dependencies again, so only make test-release has all six.
 .PHONY: test-rest
 test-rest: export PLATFORMS = linux/$(shell go env GOARCH)
 test-rest: testenv
-	@$(call BESIDE,test-servers test-faults,lint precompile)
+	@$(MAKE) --no-print-directory test-servers
+	@$(call BESIDE,test-faults,lint precompile)
 	@$(call BESIDE,chaos,test-release)
 
 # BESIDE runs targets, and others at idle priority. bin/idle.log has the output of these.
