@@ -34,7 +34,8 @@ const (
 // error) the informer lists the object again.
 type informer struct {
 	resource
-	references int // number of users; guarded by informerSet.mu
+	references int    // number of users; guarded by informerSet.mu
+	start      func() // may be called more than once
 	stop       context.CancelFunc
 	stopped    chan struct{}
 
@@ -59,12 +60,13 @@ type informerSet struct {
 func (s *informerSet) run(ctx context.Context, h *eventHandler) {
 	i := s.acquire(ctx, h.object.resource)
 	i.addHandler(h)
+	i.start() // only now, so that the first handler misses nothing
 	<-ctx.Done()
 	i.removeHandler(h)
 	s.release(i)
 }
 
-// acquire returns the informer of an object. If there is none, it starts one.
+// acquire returns the informer of an object. If there is none, it makes one.
 // Each call needs a later call of release.
 func (s *informerSet) acquire(ctx context.Context, r resource) *informer {
 	s.mu.Lock()
@@ -75,10 +77,12 @@ func (s *informerSet) acquire(ctx context.Context, r resource) *informer {
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		i = &informer{resource: r, stop: stop, stopped: make(chan struct{})}
 		s.byObject[r] = i
-		go func() {
-			defer close(i.stopped)
-			i.run(ctx)
-		}()
+		i.start = sync.OnceFunc(func() {
+			go func() {
+				defer close(i.stopped)
+				i.run(ctx)
+			}()
+		})
 	}
 	i.references++
 	return i
