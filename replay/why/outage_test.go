@@ -4,6 +4,7 @@ package why
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -29,16 +30,17 @@ func newOutageStory(t *testing.T) *outageStory {
 	s, rules := &outageStory{t: t, view: view.New()}, policy.Default()
 	rules.Election = policy.Managed
 	s.takeOver(0)
-	s.add(0, 0, "operator/o", "g", "", &journal.Policy{Policy: rules})
+	s.add(0, 0, "operator/o", "g", &journal.Policy{Policy: rules})
 	s.join(0)
 	s.cause = s.view.Sequence()
-	s.add(0, 0, journaldSource, "g", "c", &journal.Grant{Candidate: "a", Session: "0", Decision: s.decision()})
+	s.add(0, 0, journaldSource, "g/c", &journal.Grant{Candidate: "a", Session: "0", Decision: s.decision()})
 	s.confirm(0, "0")
 	return s
 }
 
 // add appends an event that was sent and stored at these seconds.
-func (s *outageStory) add(sent, stored int, source, group, component string, data journal.Data) {
+func (s *outageStory) add(sent, stored int, source, about string, data journal.Data) {
+	group, component, _ := strings.Cut(about, "/")
 	at := func(second int) time.Time { return time.Date(2026, 1, 1, 0, 0, second, 0, time.UTC) }
 	s.records = append(s.records, journal.Record{Sequence: s.view.Sequence() + 1, Time: at(stored), Event: journal.Event{
 		ID: fmt.Sprint(s.view.Sequence()), Source: source, Group: group, Component: component, Time: at(sent), Data: data,
@@ -52,25 +54,25 @@ func (s *outageStory) decision() *journal.Decision {
 }
 
 func (s *outageStory) takeOver(at int) {
-	s.add(at, at, journaldSource, "_", "", &journal.Takeover{Instance: "p", Rules: view.Rules})
+	s.add(at, at, journaldSource, "_", &journal.Takeover{Instance: "p", Rules: view.Rules})
 }
 
 func (s *outageStory) join(at int) {
-	s.add(at, at, leaderSource, "g", "", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}})
+	s.add(at, at, leaderSource, "g", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"c"}})
 }
 
 func (s *outageStory) confirm(at int, session string) {
-	s.add(at, at, leaderSource, "g", "c", &journal.Confirm{Candidate: "a", Session: session, Address: "a", Attempt: 1})
+	s.add(at, at, leaderSource, "g/c", &journal.Confirm{Candidate: "a", Session: session, Address: "a", Attempt: 1})
 }
 
 func (s *outageStory) loseLease(sent, stored int, session string) {
-	s.add(sent, stored, leaderSource, "g", "c", &journal.Release{Session: session, Reason: "lost"})
+	s.add(sent, stored, leaderSource, "g/c", &journal.Release{Session: session, Reason: "lost"})
 	s.cause = s.view.Sequence()
 }
 
 func (s *outageStory) grantAgain(at int, old, next string) {
-	s.add(at, at, journaldSource, "g", "c", &journal.Revoke{Session: old, Reason: "released", Decision: s.decision()})
-	s.add(at, at, journaldSource, "g", "c", &journal.Grant{Candidate: "a", Session: next, Decision: s.decision()})
+	s.add(at, at, journaldSource, "g/c", &journal.Revoke{Session: old, Reason: "released", Decision: s.decision()})
+	s.add(at, at, journaldSource, "g/c", &journal.Grant{Candidate: "a", Session: next, Decision: s.decision()})
 }
 
 // After journald's own outage, the first grant may reach a candidate that has no
