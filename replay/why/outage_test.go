@@ -118,6 +118,19 @@ func TestShortFreezeBlamesNoStandby(t *testing.T) {
 		"A term of a followed, which ended before its work began. Nobody led for 4 s.", explainFor(t, s.records, "c", "").Summary())
 }
 
+func TestLateLeaveBlamesNoStandby(t *testing.T) {
+	s := newOutageStory(t)
+	s.add(13, 17, leaderSource, "g", &journal.Leave{Candidate: "a", Incarnation: "1", Reason: "shutdown"})
+	s.cause = s.view.Sequence()
+	s.join(17)
+	s.grantAgain(17, "0", "1")
+	s.loseLease(17, 17, "1")
+	s.grantAgain(17, "1", "2")
+	s.confirm(17, "2")
+
+	require.Regexp(t, `Nobody led for 4 s\.$`, explainFor(t, s.records, "c", "").Summary())
+}
+
 func TestDeadStandbyIsNotAble(t *testing.T) {
 	f := NewFold("g", "rest")
 	for _, r := range scenariotest.Text(t, "name: x\n"+managed(withLeader)) {

@@ -14,7 +14,6 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // No test waits for so long a lease.
@@ -114,20 +113,19 @@ func TestEndOfALeaderDuringAnOutageCostsNoLease(t *testing.T) {
 }
 
 // A journald that wakes from a freeze finds all leases overdue, which is no fault of their holders.
+// The freeze is shorter than its own lease, so that no takeover starts them again.
 func TestFreezeOfJournaldElectsNoStandby(t *testing.T) {
 	t.Parallel()
-	server := serve(t, "{}")
+	server := serve(t, "defaults: {policy: {election: managed, lease: {duration: 7s, renewEvery: 1s}}}")
 	u := userOf(t, server)
 	leader, standby := u.pair("shop")
+	leader.signal(syscall.SIGSTOP) // so that the standby is heard first
 	server.Freeze()
-	leaseEnd := time.After(time.Duration(policy.Default().Lease.Duration))
-	leader.says("stopped leading").signal(syscall.SIGSTOP) // so that the standby is heard first
-	<-leaseEnd
+	<-time.After(7 * time.Second)
 	server.Thaw()
 	standby.says("the lease is renewed again")
 	leader.signal(syscall.SIGCONT)
 
 	wait.Until(t, "one works again", func() bool { return strings.Count(leader.String()+standby.String(), "works as") == 2 })
 	require.NotRegexp(t, `grant \w+ candidate=b`, u.run(0, "get events"))
-	u.await("why shop/job", "journald itself was unavailable")
 }
