@@ -45,7 +45,11 @@ func TestListOfServers(t *testing.T) {
 func hangingFront(t *testing.T, s *testServer) (address string, hang func()) {
 	target, err := url.Parse(s.url)
 	require.NoError(t, err)
-	works, hang := context.WithCancel(t.Context())
+	works, stop := context.WithCancel(t.Context())
+	hang = func() {
+		stop()
+		virtual.Advance(0) // the transport forwards until one of its goroutines has seen the cancellation
+	}
 	proxy := &httputil.ReverseProxy{
 		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) {},
