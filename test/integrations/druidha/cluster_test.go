@@ -28,8 +28,8 @@ type cluster struct {
 	zookeeper    *testenv.ZooKeeperNodes
 	data         string            // ZooKeeper's directory
 	proxy        *testenv.TCPProxy // between the nodes and ZooKeeper
+	database     *testenv.TCPProxy // between the nodes and Derby, where each has its own database
 	druid        string            // class path
-	store        string            // JDBC URL; each node has its own database
 	base         string            // base path in ZooKeeper
 	extensions   string            // directory
 	pollInterval time.Duration
@@ -47,8 +47,8 @@ func newCluster(t *testing.T) *cluster {
 		zookeeper:    zookeeper,
 		data:         data,
 		proxy:        proxy,
+		database:     testenv.NewTCPProxy(t, startDerby(t)),
 		druid:        installed.druid,
-		store:        startDerby(t),
 		base:         "/druid",
 		extensions:   t.TempDir(),
 		pollInterval: pollInterval,
@@ -77,7 +77,7 @@ func (c *cluster) withBasePath(base string) *cluster {
 	return &other
 }
 
-// startDerby starts a server for the metadata, and returns the JDBC URL of it.
+// startDerby starts a server for the metadata, and returns its address.
 func startDerby(t *testing.T) string {
 	t.Helper()
 	address := freeAddress(t)
@@ -92,7 +92,7 @@ func startDerby(t *testing.T) string {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
-	return "jdbc:derby://" + address
+	return address
 }
 
 // freeAddress returns a host:port that a server can reuse after a restart.

@@ -41,10 +41,14 @@ func TestDruid(t *testing.T) {
 	t.Run("alone", testAlone)
 	t.Run("stock start blocks", testStockStart)
 	t.Run("stock start throws", testStockStartThrows)
-	t.Run("start blocks", func(t *testing.T) {
-		testStart(t, "PT5M", "becomeLeader has been running")
-	})
+	t.Run("start blocks", func(t *testing.T) { testStart(t, "PT5M", stalledLog) })
 	t.Run("start throws", func(t *testing.T) { testStart(t, "PT0.1S", "becomeLeader failed") })
+	for _, s := range slowStarts {
+		t.Run("stock "+s.name, func(t *testing.T) { s.test(t, nil) })
+		t.Run(s.name, func(t *testing.T) { s.test(t, withStartLimit()) })
+	}
+	t.Run("stock lost database", func(t *testing.T) { testLostDatabase(t, nil) })
+	t.Run("lost database", func(t *testing.T) { testLostDatabase(t, settings{}) })
 	t.Run("duties", testDuties)
 	t.Run("router", testRouter)
 	t.Run("journald", testJournald)

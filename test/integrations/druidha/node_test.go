@@ -133,7 +133,7 @@ func (n *node) start(extra settings) {
 		"druid.zk.service.host":                       n.line.Addr(),
 		"druid.zk.paths.base":                         n.c.base,
 		"druid.metadata.storage.type":                 "derby",
-		"druid.metadata.storage.connector.connectURI": n.c.store + "/memory:" + n.name + ";create=true",
+		"druid.metadata.storage.connector.connectURI": "jdbc:derby://" + n.c.database.Addr() + "/memory:" + n.name + ";create=true",
 		"druid.indexer.logs.type":                     "file",
 		"druid.indexer.logs.directory":                filepath.Join(n.disk, "logs"),
 		"druid.indexer.task.baseDir":                  filepath.Join(n.disk, "task"),

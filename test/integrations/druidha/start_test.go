@@ -18,11 +18,15 @@ const (
 	startGrace = 2 * time.Second  // from then to the new leader
 )
 
-// addUnresponsiveWorker announces a MiddleManager that accepts connections and
-// never answers. Overlords with the runner httpRemote wait for it when they
-// become leader: three times druid.indexer.runner.syncRequestTimeout (druid
-// #20339).
-func (c *cluster) addUnresponsiveWorker() (remove func()) {
+func withStartLimit() settings {
+	return settings{"druid.journald.becomeLeaderTimeout": fmt.Sprintf("PT%.0fS", startLimit.Seconds())}
+}
+
+// addWorker announces a MiddleManager that accepts connections, and never answers
+// unless the caller serves them. Overlords with the runner httpRemote wait for it
+// when they become leader: three times druid.indexer.runner.syncRequestTimeout
+// (druid #20339).
+func (c *cluster) addWorker() (listener net.Listener, remove func()) {
 	c.t.Helper()
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	require.NoError(c.t, err)
@@ -46,14 +50,14 @@ func (c *cluster) addUnresponsiveWorker() (remove func()) {
 			require.ErrorIs(c.t, err, zk.ErrNodeExists)
 		}
 	}
-	return func() { require.NoError(c.t, c.connect().Delete(path, -1)) }
+	return listener, func() { require.NoError(c.t, c.connect().Delete(path, -1)) }
 }
 
 // testStockStart is the fault without the extension: while one Overlord waits
 // for a worker, a healthy one stands by.
 func testStockStart(t *testing.T) {
 	c := newCluster(t)
-	c.addUnresponsiveWorker()
+	c.addWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
 	a.start(nil)
 	c.await("a is made leader", func() bool {
@@ -71,7 +75,7 @@ func testStockStart(t *testing.T) {
 // extension. Druid's own selector then leaves the latch for a few seconds.
 func testStockStartThrows(t *testing.T) {
 	c := newCluster(t)
-	c.addUnresponsiveWorker()
+	c.addWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
 	stock := settings{
 		"druid.extensions.loadList":               "[]",
@@ -94,12 +98,11 @@ func testStockStartThrows(t *testing.T) {
 // to lead later.
 func testStart(t *testing.T, syncTimeout, failureLog string) {
 	c := newCluster(t)
-	remove := c.addUnresponsiveWorker()
+	_, remove := c.addWorker()
 	a, b := c.node("a", overlord, t.TempDir()), c.node("b", overlord, t.TempDir())
-	a.start(settings{
-		"druid.journald.becomeLeaderTimeout":      "PT" + strconv.Itoa(int(startLimit/time.Second)) + "S",
-		"druid.indexer.runner.syncRequestTimeout": syncTimeout,
-	})
+	waiting := withStartLimit()
+	waiting["druid.indexer.runner.syncRequestTimeout"] = syncTimeout
+	a.start(waiting)
 	c.await("a is made leader", func() bool {
 		return len(a.log.Containing(becameLeaderLog[overlord])) > 0
 	})

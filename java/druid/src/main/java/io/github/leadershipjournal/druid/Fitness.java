@@ -22,11 +22,11 @@ final class Fitness {
   /**
    * Says why the node can't lead. Null if it can, or if nothing is known yet.
    *
-   * @param starting for how long becomeLeader has been running
+   * @param stalled for how long becomeLeader has {@linkplain Stall stood still}
    */
-  synchronized String problem(Duration starting) {
-    if (isTooSlow(starting)) {
-      return "becomeLeader has been running for " + starting.toSeconds() + " s";
+  synchronized String problem(Duration stalled) {
+    if (isTooSlow(stalled)) {
+      return "becomeLeader has been stalled for " + stalled.toSeconds() + " s";
     }
     if (System.nanoTime() - excusedAt < excuse.toNanos()) {
       return "it could not become leader";
@@ -45,8 +45,8 @@ final class Fitness {
     return null;
   }
 
-  boolean isTooSlow(Duration starting) {
-    return starting.compareTo(startTimeout) > 0;
+  boolean isTooSlow(Duration stalled) {
+    return stalled.compareTo(startTimeout) > 0;
   }
 
   /** Whether every check has had its first result, or its time for one. */

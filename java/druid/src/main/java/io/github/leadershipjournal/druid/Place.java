@@ -83,6 +83,7 @@ final class Place implements DruidLeaderSelector.Listener {
   private String firstSession = ""; // of the latch node that led last
   private int repeats; // further terms of that node
   private Thread starter; // runs becomeLeader; null: nobody does
+  private Stall stall; // of the starter
   private long startedAt;
   private Throwable failure;
 
@@ -127,8 +128,13 @@ final class Place implements DruidLeaderSelector.Listener {
   }
 
   /** For how long becomeLeader has been running; zero if it does not. */
-  synchronized Duration starting() {
+  private synchronized Duration starting() {
     return starter == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - startedAt);
+  }
+
+  /** For how long becomeLeader has stood still; zero if it does not run. */
+  synchronized Duration stalled() {
+    return starter == null ? Duration.ZERO : stall.sample();
   }
 
   /** For how long the node has led; zero if it does not. */
@@ -171,6 +177,7 @@ final class Place implements DruidLeaderSelector.Listener {
     firstSession = name;
     session = repeats == 0 ? name : name + "." + repeats;
     starter = Thread.currentThread();
+    stall = new Stall(starter);
     startedAt = System.nanoTime();
     terms.began(session, place.get().revision()); // before anybody is told that this node leads
     state = State.STARTING;

@@ -142,9 +142,9 @@ final class Supervisor {
   }
 
   private void look() throws Exception {
-    Duration starting = place == null ? Duration.ZERO : place.starting();
+    Duration stalled = place == null ? Duration.ZERO : place.stalled();
     boolean checked = fitness.checked(); // first: a verdict may come between the two
-    String problem = fitness.problem(starting);
+    String problem = fitness.problem(stalled);
     tellFitness(problem);
     if (!latch.connected()) {
       lookWithoutZooKeeper();
@@ -322,9 +322,9 @@ final class Supervisor {
     if (!hasSuccessor(view)) {
       return "no fit node stands behind it";
     }
-    // A database that all nodes share delays each start, so only one is given up.
+    // A slow worker delays the start of each node, so only one is given up.
     if (fitness.failedCheck() == null) {
-      if (!fitness.isTooSlow(place.starting())) {
+      if (!fitness.isTooSlow(place.stalled())) {
         return "this start may succeed";
       }
       if (latch.hasSlowStart()) {
@@ -352,7 +352,7 @@ final class Supervisor {
   }
 
   private void giveWay(String problem) throws Exception {
-    if (fitness.isTooSlow(place.starting())) {
+    if (fitness.isTooSlow(place.stalled())) {
       latch.noteSlowStart();
       fitness.startFailed();
     }

@@ -2,6 +2,7 @@ package io.github.leadershipjournal.druid;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.leadershipjournal.client.Yield;
@@ -14,8 +15,11 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -45,6 +49,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.skife.jdbi.v2.DBI;
 
 /** Nodes with Druid's own selector on a real ZooKeeper. A node's disk is a directory. */
 @Timeout(60)
@@ -267,17 +274,47 @@ class JournaldLeaderSelectorTest {
     assertFalse(a.selector.isLeader());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"computes", "queries", "awaits a query"})
+  void aStartThatWouldTakeAnyNodeAsLongIsNotGivenUp(String work) throws Exception {
+    CompletableFuture<Connection> database = new CompletableFuture<>();
+    Runnable query = () -> assertThrows(RuntimeException.class, new DBI(database::join)::open);
+    Runnable compute =
+        () -> {
+          while (!database.isDone()) {
+            Thread.onSpinWait();
+          }
+        };
+    Runnable awaitQuery = () -> CompletableFuture.runAsync(query).join();
+    Runnable start =
+        Map.of("computes", compute, "queries", query, "awaits a query", awaitQuery).get(work);
+    Duration limit = Duration.millis(1500); // a look may hit the moment before the query
+    Node b;
+    Node a = new Node("a", config -> config.becomeLeaderTimeout = limit, start);
+    try {
+      await(a.selector::isLeader);
+      long due = System.nanoTime() + 2 * TimeUnit.MILLISECONDS.toNanos(limit.getMillis());
+      b = new Node("b").fit();
+      await(() -> a.selector.confirmedAt() - due > 0 || !a.selector.isLeader());
+      assertTrue(a.selector.isLeader());
+    } finally {
+      database.cancel(false);
+    }
+    a.leads();
+    assertEquals(0, b.selector.localTerm());
+  }
+
   @Test
-  void whereAllStartsAreSlowOnlyTheFirstIsGivenUp() throws Exception {
+  void whereAllStartsStallOnlyTheFirstIsGivenUp() throws Exception {
     Change timeout = config -> config.becomeLeaderTimeout = Duration.millis(100);
     Node a = new Node("a", timeout, JournaldLeaderSelectorTest::hang);
     await(a.selector::isLeader);
-    Semaphore database = new Semaphore(0);
-    Node b = new Node("b", timeout, database::acquireUninterruptibly);
+    Semaphore worker = new Semaphore(0);
+    Node b = new Node("b", timeout, worker::acquireUninterruptibly);
     await(b.selector::isLeader);
     Node c = new Node("c");
     awaitAlert("too slow as well");
-    database.release();
+    worker.release();
     b.leads();
     assertEquals(0, c.selector.localTerm());
     b.awaitLook();

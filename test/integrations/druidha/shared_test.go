@@ -1,0 +1,97 @@
+//go:build servers
+
+package druidha_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	databaseDelay = 5 * time.Second  // of each answer; a start needs six or more
+	workerDelay   = 30 * time.Second // likewise; it needs one
+
+	startedLog = "Announcing service" // the last step of Druid's becomeLeader
+	stalledLog = "leads no more: becomeLeader has been"
+)
+
+func (c *cluster) slowDatabase() { c.database.Delay(0, databaseDelay) }
+
+// slowWorker announces a MiddleManager without tasks that takes its time to say so.
+func (c *cluster) slowWorker() {
+	// In Smile: {"resetCounter": false, "counter": {"counter": 0, "hash": 1}, "requests": []}
+	const noTasks = ":)\n\x00\xfa\x8bresetCounter\x22\x86counter\xfa\x86counter\xc0\x83hash\xc2\xfb\x87requests\xf8\xf9\xfb"
+	worker := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-time.After(workerDelay):
+			_, _ = io.WriteString(w, noTasks) // the Overlord may be gone
+		case <-r.Context().Done():
+		case <-c.t.Context().Done():
+		}
+	}))
+	require.NoError(c.t, worker.Listener.Close())
+	worker.Listener, _ = c.addWorker()
+	worker.Start()
+	c.t.Cleanup(worker.Close)
+}
+
+// slowStart delays the start of every node for longer than startLimit.
+type slowStart struct {
+	name, role string
+	slowDown   func(*cluster)
+	givenUp    int // starts, by the extension
+}
+
+// A slow worker can't be told from one that never answers (druid #20339), so it costs one start.
+var slowStarts = []slowStart{
+	{"slow database of Overlords", overlord, (*cluster).slowDatabase, 0},
+	{"slow database of Coordinators", coordinator, (*cluster).slowDatabase, 0},
+	{"slow worker", overlord, (*cluster).slowWorker, 1},
+}
+
+// test has the leader lose ZooKeeper, and awaits the next one. If extra is nil, Druid is alone.
+func (s slowStart) test(t *testing.T, extra settings) {
+	c := startPairs(t, extra, s.role)[0]
+	leader, standby := c.leader()
+	leader.awaitLog(startedLog, 1)
+	c.awaitLatch(2)
+	count := func(text string) int { return len(leader.times(text)) + len(standby.times(text)) }
+	attempts, starts := count(becameLeaderLog[s.role]), count(startedLog)
+	if extra == nil {
+		s.givenUp = 0
+	}
+
+	s.slowDown(c.cluster)
+	leader.loseZooKeeper()
+	c.await("a node has started", func() bool { return count(startedLog) > starts })
+	took := since(standby.times(becameLeaderLog[s.role])[0], time.Now())
+	t.Logf("a node works %s after the election", took)
+	require.Greater(t, took, startLimit+startGrace)
+	require.Equal(t, s.givenUp, count(stalledLog), "starts that were given up")
+	require.Equal(t, attempts+s.givenUp+1, count(becameLeaderLog[s.role]), "starts")
+	c.requireNoOverlap()
+}
+
+// testLostDatabase takes ZooKeeper and the database from a leading Coordinator, and returns
+// ZooKeeper first. Its next start fails, and so does the attempt to clean up after that.
+func testLostDatabase(t *testing.T, extra settings) {
+	c := newCluster(t)
+	n := c.node("a", coordinator, t.TempDir())
+	n.start(extra)
+	n.awaitLog(startedLog, 1)
+
+	c.database.Cut()
+	n.loseZooKeeper()
+	n.awaitLog(becameLeaderLog[coordinator], 3) // the second one has failed
+	c.database.Resume()
+	c.await("it answers from the database", func() bool {
+		status, _ := n.get("/druid/coordinator/v1/metadata/datasources?includeUnused")
+		return status == http.StatusOK
+	})
+	c.awaitLeader(n)
+}
