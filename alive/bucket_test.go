@@ -358,6 +358,27 @@ func TestExistingBucketIsNotCreated(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// electingCluster drops the questions for a stream.
+type electingCluster struct{ jetstream.JetStream }
+
+func (electingCluster) Stream(ctx context.Context, _ string) (jetstream.Stream, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestClientCanRetrySoonWhileTheBucketHasNoLeader(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		b, err := alive.Open(t.Context(), electingCluster{connect(t, url)}, alive.Options{Existing: true, Logger: logger(t)})
+		require.NoError(t, err)
+		began := time.Now()
+		_, err = b.Renew(t.Context(), k1, heartbeat("1"), 0)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.NotErrorIs(t, err, alive.ErrUnknownOutcome)
+		require.Equal(t, 250*time.Millisecond, time.Since(began))
+	})
+}
+
 // TestOpenRetriesLostRequests has a cluster that drops requests, as one that
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {

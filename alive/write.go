@@ -135,13 +135,21 @@ func isDeletion(h nats.Header) bool {
 // bucket.
 const streamRetryInterval = 10 * time.Millisecond
 
+// lookupTimeout is how long a client waits to learn why nobody answers for the bucket.
+// A cluster drops that question during an election, and the client's next attempt may succeed.
+const lookupTimeout = 250 * time.Millisecond
+
 // withStream sends a request again and again, until the bucket answers or ctx
 // ends. If the bucket doesn't exist, it creates it.
 func (b *Bucket) withStream(ctx context.Context, request func() error) error {
 	err := request()
+	timeout := requestTimeout
+	if b.opts.Existing {
+		timeout = lookupTimeout
+	}
 	var wait time.Duration // the first retry is immediate
 	for isStreamMissing(err) && sleep.For(ctx, wait) {
-		if _, err := b.ensureStream(ctx); err != nil {
+		if _, err := b.ensureStreamWithin(ctx, timeout); err != nil {
 			return err
 		}
 		err = request()
