@@ -154,14 +154,16 @@ func (r *rescue) lacksVoters(ctx context.Context, name string, g natsserver.Grou
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
+	// A server that has just started answers before it runs the group. The next step asks it again.
 	var present []natsconn.RaftState
 	err := natsconn.AskRaft(ctx, r.system, natsserver.JournalAccount, name, func(s natsconn.RaftState) bool {
-		if s.Majority > 0 {
+		if s.Majority > 0 || slices.Contains(g.Peers, natsconn.PeerID(s.Server)) {
 			present = append(present, s)
 		}
 		return len(present) >= max(len(g.Peers)-absent, 1)
 	})
-	return err == nil && rescuer(present, absent > 0) == r.name
+	isStarting := func(s natsconn.RaftState) bool { return s.Majority == 0 }
+	return err == nil && !slices.ContainsFunc(present, isStarting) && rescuer(present, absent > 0) == r.name
 }
 
 // rescuer returns the first of the servers that notice a lack of voters, or "" if

@@ -1,14 +1,18 @@
 package cluster
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 // bucketState is what a member sees of a bucket in one step.
@@ -97,4 +101,28 @@ func TestWhoReplacesABucketWithoutVoters(t *testing.T) {
 		}
 		require.Equal(t, want, rescuer(present, len(present) < 3), copies)
 	}
+}
+
+func TestRescueDoesNotWaitForAMemberThatHasAnsweredWithoutTheGroup(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		conn, err := natsenv.Connect(url)
+		require.NoError(t, err)
+		defer conn.Close()
+		statesOfB := []string{`{}`, `{"quorum_needed": 2}`}
+		_, err = conn.Subscribe("$SYS.REQ.SERVER.PING.RAFTZ", func(m *nats.Msg) {
+			for name, state := range map[string]string{"a": `{"quorum_needed": 2, "pindex": 7}`, "b": statesOfB[0], "other": `{}`} {
+				_ = m.Respond(fmt.Appendf(nil, `{"server": {"name": %q}, "data": {"$G": {"bucket": %s}}}`, name, state))
+			}
+			statesOfB = statesOfB[1:]
+		})
+		require.NoError(t, err)
+		r := &rescue{Member: &Member{name: "a", system: conn}}
+		g := natsserver.Group{Peers: []string{natsconn.PeerID("a"), natsconn.PeerID("b"), natsconn.PeerID("c")}}
+
+		began := time.Now()
+		require.False(t, r.lacksVoters(t.Context(), "bucket", g, 1), "b may still have a copy")
+		require.True(t, r.lacksVoters(t.Context(), "bucket", g, 1))
+		require.Zero(t, time.Since(began))
+	})
 }
