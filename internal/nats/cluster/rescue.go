@@ -119,13 +119,22 @@ func (r *rescue) step(ctx context.Context) error {
 		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g)
 		isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
 		isDue := !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
-		if !isDue || r.peers.suspects(meta.Leader) {
+		if !isDue || !r.takesRequests(meta, r.LeadsMetadata()) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// takesRequests reports whether the leader of the metadata runs, and has begun its term. One
+// that still waits for a follower to catch up would drop a removal, which is not repeated soon.
+func (r *rescue) takesRequests(meta natsserver.Group, leads bool) bool {
+	if meta.Leader == natsconn.PeerID(r.name) {
+		return leads
+	}
+	return !r.peers.suspects(meta.Leader) && meta.LogEnd[0] == meta.Term
 }
 
 // isNew reports whether a group has just taken the place of another one.

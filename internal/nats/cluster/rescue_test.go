@@ -126,3 +126,15 @@ func TestRescueDoesNotWaitForAMemberThatHasAnsweredWithoutTheGroup(t *testing.T)
 		require.Zero(t, time.Since(began))
 	})
 }
+
+func TestRemovalWaitsUntilTheLeaderOfTheMetadataHasBegunItsTerm(t *testing.T) {
+	r := &rescue{Member: &Member{name: "a", peers: &peers{answers: map[string]answer{natsconn.PeerID("a"): {}, natsconn.PeerID("b"): {}}}}}
+	ledBy := func(name string, lastEntrysTerm uint64) natsserver.Group {
+		return natsserver.Group{Leader: natsconn.PeerID(name), Term: 3, LogEnd: natsserver.LogEnd{lastEntrysTerm, 45}}
+	}
+	require.True(t, r.takesRequests(ledBy("a", 3), true))
+	require.False(t, r.takesRequests(ledBy("a", 3), false), "its first entry is not committed")
+	require.True(t, r.takesRequests(ledBy("b", 3), false))
+	require.False(t, r.takesRequests(ledBy("b", 2), false), "b waits for this member")
+	require.False(t, r.takesRequests(ledBy("c", 3), false), "c does not answer")
+}
