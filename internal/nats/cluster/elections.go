@@ -17,8 +17,7 @@ const (
 	// suspectedDelay, or if it has had none for leaderlessDelay. The second is
 	// longer than the interval of Raft's heartbeats, so that a member that has
 	// just come back hears of a healthy leader before it would depose it. A new
-	// group has none to depose, and NATS may have left its election to an absent server.
-	// Nor has a group at rest whose members all agree that it has none.
+	// group has none to depose, nor has one at rest whose members all agree on that.
 	suspectedDelay  = 2 * pingInterval
 	leaderlessDelay = 2 * time.Second
 
@@ -68,14 +67,14 @@ type reign struct {
 	boot   string
 }
 
-// isAlive notes the state of the group, and reports whether its leader still runs.
-func (r *reign) isAlive(g natsserver.Group, p *peers) bool {
+// isAlive notes the state of the group, and reports whether its leader still runs and leads.
+func (r *reign) isAlive(name string, g natsserver.Group, p *peers) bool {
 	if r.leader != g.Leader || r.term != g.Term {
 		*r = reign{leader: g.Leader, term: g.Term, seenAt: p.lastPing()}
 	}
 	boot := p.bootAfter(g.Leader, r.seenAt)
 	r.boot = cmp.Or(r.boot, boot)
-	return g.Leader != "" && !p.suspects(g.Leader) && r.boot == boot
+	return g.Leader != "" && !p.suspects(g.Leader) && r.boot == boot && !p.hasSteppedDown(g.Leader, name, g.Term)
 }
 
 // pendingElection times the pushes of a group without a working leader.
@@ -153,7 +152,7 @@ func (e *elections) step(ctx context.Context) error {
 	pending, leaderless, reigns := map[string]pendingElection{}, map[string]natsserver.Group{}, map[string]reign{}
 	for name, g := range groups {
 		r := e.reigns[name]
-		if !r.isAlive(g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority && e.peers.bridge(g.Peers) == "" {
+		if !r.isAlive(name, g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority && e.peers.bridge(g.Peers) == "" {
 			pending[name], leaderless[name] = e.push(ctx, name, g), g
 		}
 		reigns[name] = r
@@ -174,13 +173,10 @@ func (e *elections) step(ctx context.Context) error {
 func (e *elections) push(ctx context.Context, name string, g natsserver.Group) pendingElection {
 	p, known := e.pending[name]
 	if !known {
-		first := time.Now().Add(leaderlessDelay)
-		if g.Leader != "" || g.Term == 0 {
-			first = time.Now().Add(suspectedDelay)
-		}
-		return pendingElection{firstAt: first, blindAt: first, retryAt: first, term: g.Term}
+		first := time.Now().Add(firstDelay(g, natsconn.PeerID(e.name), e.peers))
+		p = pendingElection{firstAt: first, blindAt: first, retryAt: first, term: g.Term}
 	}
-	if g.Leader == "" && !p.wasBusy && time.Now().Before(p.firstAt) {
+	if known && g.Leader == "" && !p.wasBusy && time.Now().Before(p.firstAt) {
 		isIdle := e.isIdle(ctx, name, g)
 		p.hasten(time.Now(), g.Term, isIdle, e.peers.agreeOnNoLeader(name, g))
 	}
@@ -193,6 +189,19 @@ func (e *elections) push(ctx context.Context, name string, g natsserver.Group) p
 		e.Campaign(name)
 	}
 	return p
+}
+
+// firstDelay returns how long a member waits before it pushes a group. NATS may have left the
+// election of a new one to an absent server. All logs are equal then, so the lowest id needs no agreement.
+func firstDelay(g natsserver.Group, self string, p *peers) time.Duration {
+	present := slices.DeleteFunc(slices.Clone(g.Peers), p.suspects)
+	switch {
+	case g.Term == 0 && len(present) < len(g.Peers) && len(present) >= g.Majority && slices.Min(present) == self:
+		return 0
+	case g.Term == 0 || g.Leader != "":
+		return suspectedDelay
+	}
+	return leaderlessDelay
 }
 
 // isIdle reports whether the members of a group tell their state at once, except

@@ -82,13 +82,34 @@ func TestRestartedLeaderIsMissedThoughItAnswers(t *testing.T) {
 	isAlive := func(term uint64, boot string) bool {
 		p.pings++
 		p.answers["a"] = answer{ping: p.pings, ownPing: p.pings, boot: boot}
-		return r.isAlive(natsserver.Group{Leader: "a", Term: term}, p)
+		return r.isAlive("g", natsserver.Group{Leader: "a", Term: term}, p)
 	}
 	require.True(t, isAlive(1, "first"))
 	require.True(t, isAlive(1, "first"))
 	require.False(t, isAlive(1, "second"))
 	require.True(t, isAlive(2, "second"))
 	require.True(t, isAlive(2, "third"), "the answer before may have been older than the election")
+}
+
+func TestLeaderThatHasSteppedDownIsMissed(t *testing.T) {
+	for lastEntrysTerm, want := range map[uint64]bool{4: true, 5: false} { // as a candidate, and after it has led
+		p := &peers{answers: map[string]answer{"a": {leaderless: map[string]natsserver.LogEnd{"g": {lastEntrysTerm, 9}}}}}
+		require.Equal(t, want, (&reign{}).isAlive("g", natsserver.Group{Leader: "a", Term: 5}, p))
+		require.True(t, (&reign{}).isAlive("other", natsserver.Group{Leader: "a", Term: 5}, p))
+	}
+}
+
+func TestOneMemberStandsInAtOnceForAnAbsentFounderOfAGroup(t *testing.T) {
+	p := &peers{answers: map[string]answer{"b": {}, "c": {}}}
+	g := natsserver.Group{Peers: []string{"c", "a", "b"}, Majority: 2}
+	require.Zero(t, firstDelay(g, "b", p))
+	require.Equal(t, suspectedDelay, firstDelay(g, "c", p))
+
+	g.Term = 1
+	require.Equal(t, leaderlessDelay, firstDelay(g, "b", p), "it may not have heard of the leader yet")
+
+	g.Term, p.answers["a"] = 0, answer{}
+	require.Equal(t, suspectedDelay, firstDelay(g, "a", p), "NATS's choice is present")
 }
 
 func TestHighestTermGoesFirstAmongEqualLogs(t *testing.T) {

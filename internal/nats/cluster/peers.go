@@ -243,6 +243,15 @@ func (p *peers) agreeOnNoLeader(name string, g natsserver.Group) bool {
 	return needed <= 0 && g.Leader == ""
 }
 
+// hasSteppedDown reports whether the leader of a term has said that the group has none. An answer
+// from before its election can't mislead, since its log had no entry of the term then.
+func (p *peers) hasSteppedDown(leader, group string, term uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	end, isLeaderless := p.answers[leader].leaderless[group]
+	return isLeaderless && end[0] >= term
+}
+
 // bootAfter names the run of a member that has answered a later ping, or is "".
 func (p *peers) bootAfter(id string, ping int) string {
 	p.mu.Lock()
