@@ -45,6 +45,8 @@ func TestRollingRestart(t *testing.T) {
 }
 
 func restartAll(c *cluster) {
+	c.probesClosely.Store(true)
+	c.pause(usualProbes)
 	for range setting[int](c.t, "CHAOS_RESTARTS") {
 		c.harmless("rolling restart", func() { c.restart(c.shuffled(c.members)...) })
 	}

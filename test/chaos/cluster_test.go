@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -49,6 +50,8 @@ type cluster struct {
 	called  []*calledElection
 	meter   meter
 	total   figures
+
+	probesClosely atomic.Bool // see closeProbes
 
 	// missf reports a missed limit on availability.
 	missf func(format string, args ...any)

@@ -26,6 +26,10 @@ const (
 	pinnedLease = 10 * time.Second
 	// A pinned leader uses most of the third of its lease that it has to stop.
 	pinnedStop = 2 * time.Second
+
+	// The time between two writes through one member. A shorter pause of writes does not show.
+	usualProbes = 500 * time.Millisecond
+	closeProbes = 100 * time.Millisecond
 )
 
 // worker is a candidate for one component.
@@ -65,10 +69,13 @@ func (c *cluster) startWorkload() {
 
 	for _, h := range c.known {
 		n := 0
-		c.every(500*time.Millisecond, func() {
+		c.every(closeProbes, func() {
 			if c.system.write(h, n) {
 				c.meter.noteWrite()
 				n++
+			}
+			if !c.probesClosely.Load() {
+				c.pause(usualProbes - closeProbes)
 			}
 		})
 	}
