@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
@@ -119,7 +120,7 @@ func (r *rescue) step(ctx context.Context) error {
 		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g)
 		isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
 		isDue := !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
-		if !isDue || !r.takesRequests(meta, r.LeadsMetadata()) {
+		if !isDue || r.peers.suspects(meta.Leader) || !r.takesRequests(ctx, bucket) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
@@ -128,13 +129,15 @@ func (r *rescue) step(ctx context.Context) error {
 	return nil
 }
 
-// takesRequests reports whether the leader of the metadata runs, and has begun its term. One
-// that still waits for a follower to catch up would drop a removal, which is not repeated soon.
-func (r *rescue) takesRequests(meta natsserver.Group, leads bool) bool {
-	if meta.Leader == natsconn.PeerID(r.name) {
-		return leads
-	}
-	return !r.peers.suspects(meta.Leader) && meta.LogEnd[0] == meta.Term
+// takesRequests reports whether the leader of the metadata answers a question for the bucket. One
+// that still waits for a follower to catch up would drop the removal, which is not repeated soon.
+func (r *rescue) takesRequests(ctx context.Context, bucket string) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	_, err := natsconn.Ask(ctx, func(ctx context.Context) (string, error) {
+		return r.js.StreamNameBySubject(ctx, "$KV."+strings.TrimPrefix(bucket, natsnames.KV)+".*")
+	})
+	return err == nil
 }
 
 // isNew reports whether a group has just taken the place of another one.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
@@ -127,14 +128,18 @@ func TestRescueDoesNotWaitForAMemberThatHasAnsweredWithoutTheGroup(t *testing.T)
 	})
 }
 
-func TestRemovalWaitsUntilTheLeaderOfTheMetadataHasBegunItsTerm(t *testing.T) {
-	r := &rescue{Member: &Member{name: "a", peers: &peers{answers: map[string]answer{natsconn.PeerID("a"): {}, natsconn.PeerID("b"): {}}}}}
-	ledBy := func(name string, lastEntrysTerm uint64) natsserver.Group {
-		return natsserver.Group{Leader: natsconn.PeerID(name), Term: 3, LogEnd: natsserver.LogEnd{lastEntrysTerm, 45}}
-	}
-	require.True(t, r.takesRequests(ledBy("a", 3), true))
-	require.False(t, r.takesRequests(ledBy("a", 3), false), "its first entry is not committed")
-	require.True(t, r.takesRequests(ledBy("b", 3), false))
-	require.False(t, r.takesRequests(ledBy("b", 2), false), "b waits for this member")
-	require.False(t, r.takesRequests(ledBy("c", 3), false), "c does not answer")
+func TestRemovalWaitsUntilTheLeaderOfTheMetadataAnswers(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		js := natsenv.NewLossy(t, url)
+		r := &rescue{Member: &Member{js: js}}
+		require.False(t, r.takesRequests(t.Context(), "KV_alive"), "it is removed already")
+
+		_, err := js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: "alive"})
+		require.NoError(t, err)
+		js.Lose(1)
+		began := time.Now()
+		require.True(t, r.takesRequests(t.Context(), "KV_alive"))
+		require.Equal(t, 200*time.Millisecond, time.Since(began), "the first question was dropped")
+	})
 }

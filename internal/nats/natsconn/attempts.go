@@ -85,30 +85,35 @@ const (
 	maxAsks     = 10
 )
 
-// FindStream looks a stream up. A cluster drops the question during an election.
-// So a member asks again while it still waits, and the first answer counts.
+// FindStream looks a stream up, with [Ask] if the connection is a member's.
 func FindStream(ctx context.Context, js jetstream.JetStream, name string) (jetstream.Stream, error) {
 	if !isMember(js.Conn()) {
 		return js.Stream(ctx, name)
 	}
+	return Ask(ctx, func(ctx context.Context) (jetstream.Stream, error) { return js.Stream(ctx, name) })
+}
+
+// Ask repeats a question while it still waits, since a cluster drops questions during
+// an election. The first answer counts.
+func Ask[T any](ctx context.Context, question func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
-		stream jetstream.Stream
-		err    error
+		value T
+		err   error
 	}
 	answers := make(chan answer, maxAsks)
 	for range maxAsks {
 		go func() {
-			stream, err := js.Stream(ctx, name)
-			answers <- answer{stream, err}
+			value, err := question(ctx)
+			answers <- answer{value, err}
 		}()
 		select {
 		case a := <-answers:
-			return a.stream, a.err
+			return a.value, a.err
 		case <-time.After(askInterval):
 		}
 	}
 	a := <-answers
-	return a.stream, a.err
+	return a.value, a.err
 }

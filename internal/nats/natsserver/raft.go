@@ -157,9 +157,6 @@ func (s *Server) MissingIn(stream string) int {
 	return 0
 }
 
-// LeadsMetadata reports whether this server has won [MetaGroup], and has begun to answer for it.
-func (s *Server) LeadsMetadata() bool { return s.server.JetStreamIsLeader() }
-
 // IsRemoved reports whether the server has shut its JetStream down, as it does
 // when it learns of its removal from the cluster.
 func (s *Server) IsRemoved() bool { return !s.server.JetStreamEnabled() }
