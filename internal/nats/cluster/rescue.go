@@ -107,26 +107,39 @@ func (r *rescue) step(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// The absent servers must be too few for a majority. Otherwise they could go
-		// on renewing leases in the old bucket, unseen by the others.
 		g, ok := groups[name]
-		absent := len(g.Peers) - r.peers.countHeard(g.Peers)
-		if !ok || r.isNew(bucket, name) || absent >= g.Majority {
+		if !ok {
 			continue
 		}
-
-		s, lacksVoters := before[name], r.lacksVoters(ctx, name, g, absent)
-		s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
-		isHopeless := lacksVoters && absent > 0 && r.peers.agreeOnNoLeader(name, g)
-		isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
-		isDue := !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
-		if !isDue || r.peers.suspects(meta.Leader) || !r.takesRequests(ctx, bucket) {
+		s := before[name]
+		if !r.needsReplacing(ctx, bucket, name, g, &s) || r.peers.suspects(meta.Leader) || !r.takesRequests(ctx, bucket) {
 			r.stuck[name] = s
 		} else if err := r.remove(ctx, bucket); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// needsReplacing notes the state of a bucket's Raft group in s, and judges it.
+func (r *rescue) needsReplacing(ctx context.Context, bucket, name string, g natsserver.Group, s *stuckGroup) bool {
+	// NATS may place two copies on an absent server and one other, if it has not yet heard
+	// that the third is back. Such a group need not get the time for its first election.
+	present := r.peers.countHeard(g.Peers)
+	absent, hasMajority := len(g.Peers)-present, present >= g.Majority
+
+	// The absent servers must be too few for a majority. Otherwise they could go
+	// on renewing leases in the old bucket, unseen by the others.
+	if (r.isNew(bucket, name) && hasMajority) || absent >= g.Majority {
+		*s = stuckGroup{}
+		return false
+	}
+
+	lacksVoters := r.lacksVoters(ctx, name, g, absent)
+	s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
+	isHopeless := lacksVoters && absent > 0 && (!hasMajority || r.peers.agreeOnNoLeader(name, g))
+	isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
+	return !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
 }
 
 // takesRequests reports whether the leader of the metadata answers a question for the bucket. One

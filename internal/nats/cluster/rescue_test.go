@@ -104,28 +104,64 @@ func TestWhoReplacesABucketWithoutVoters(t *testing.T) {
 	}
 }
 
+// rescueOfA returns the rescue of the member a, which hears a and b. The servers' states of
+// the Raft group "group" are JSON.
+func rescueOfA(t *testing.T, states func() map[string]string) *rescue {
+	_, url := natsenv.Server(t)
+	conn, err := natsenv.Connect(url)
+	require.NoError(t, err)
+	t.Cleanup(conn.Close)
+	_, err = conn.Subscribe("$SYS.REQ.SERVER.PING.RAFTZ", func(m *nats.Msg) {
+		for name, state := range states() {
+			_ = m.Respond(fmt.Appendf(nil, `{"server": {"name": %q}, "data": {"$G": {"group": %s}}}`, name, state))
+		}
+	})
+	require.NoError(t, err)
+	heard := &peers{answers: map[string]answer{natsconn.PeerID("a"): {}, natsconn.PeerID("b"): {}}}
+	return &rescue{Member: &Member{name: "a", system: conn, peers: heard}}
+}
+
+func groupOf(members ...string) natsserver.Group {
+	g := natsserver.Group{Majority: len(members)/2 + 1}
+	for _, name := range members {
+		g.Peers = append(g.Peers, natsconn.PeerID(name))
+	}
+	return g
+}
+
 func TestRescueDoesNotWaitForAMemberThatHasAnsweredWithoutTheGroup(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
-		conn, err := natsenv.Connect(url)
-		require.NoError(t, err)
-		defer conn.Close()
 		statesOfB := []string{`{}`, `{"quorum_needed": 2}`}
-		_, err = conn.Subscribe("$SYS.REQ.SERVER.PING.RAFTZ", func(m *nats.Msg) {
-			for name, state := range map[string]string{"a": `{"quorum_needed": 2, "pindex": 7}`, "b": statesOfB[0], "other": `{}`} {
-				_ = m.Respond(fmt.Appendf(nil, `{"server": {"name": %q}, "data": {"$G": {"bucket": %s}}}`, name, state))
-			}
+		r := rescueOfA(t, func() map[string]string {
+			b := statesOfB[0]
 			statesOfB = statesOfB[1:]
+			return map[string]string{"a": `{"quorum_needed": 2, "pindex": 7}`, "b": b, "other": `{}`}
 		})
-		require.NoError(t, err)
-		r := &rescue{Member: &Member{name: "a", system: conn}}
-		g := natsserver.Group{Peers: []string{natsconn.PeerID("a"), natsconn.PeerID("b"), natsconn.PeerID("c")}}
-
 		began := time.Now()
-		require.False(t, r.lacksVoters(t.Context(), "bucket", g, 1), "b may still have a copy")
-		require.True(t, r.lacksVoters(t.Context(), "bucket", g, 1))
+		require.False(t, r.lacksVoters(t.Context(), "group", groupOf("a", "b", "c"), 1), "b may still have a copy")
+		require.True(t, r.lacksVoters(t.Context(), "group", groupOf("a", "b", "c"), 1))
 		require.Zero(t, time.Since(began))
 	})
+}
+
+func TestNewBucketGetsTimeToElectOnlyIfAMajorityOfItIsPresent(t *testing.T) {
+	for members, want := range map[string]time.Duration{"a b c": firstElection + stuckFor, "a c": restDelay, "a c d": time.Minute} {
+		virtual.Run(t, members, func(t *testing.T) {
+			r := rescueOfA(t, func() map[string]string {
+				if !strings.Contains(members, "b") {
+					return map[string]string{"a": `{"quorum_needed": 2}`, "b": `{}`}
+				}
+				return map[string]string{"a": `{"quorum_needed": 2}`, "b": `{"quorum_needed": 2}`}
+			})
+			r.groups = map[string]bucketGroup{"KV_alive": {name: "its predecessor", removedAt: time.Now()}}
+			var s stuckGroup
+			began, g := time.Now(), groupOf(strings.Fields(members)...)
+			for !r.needsReplacing(t.Context(), "KV_alive", "group", g, &s) && time.Since(began) < time.Minute {
+				virtual.Advance(rescueInterval)
+			}
+			require.Equal(t, want, time.Since(began))
+		})
+	}
 }
 
 func TestRemovalWaitsUntilTheLeaderOfTheMetadataAnswers(t *testing.T) {
