@@ -135,7 +135,7 @@ func (c *httpClient) append(ctx context.Context, events []journal.Event) ([]Ack,
 		}
 		return err
 	}
-	err = c.tryServers(ctx, appendTimeout, post)
+	err = c.tryServers(ctx, appendTimeout, false, post)
 
 	switch {
 	case err != nil && stored != nil:
@@ -224,13 +224,17 @@ func (c *httpClient) renew(
 		return 0, fmt.Errorf("encode the heartbeat: %w", err)
 	}
 
-	var renewed api.HeartbeatResult
+	var newRevision atomic.Uint64
 	put := func(ctx context.Context, server *url.URL, _ time.Duration) error {
-		target := candidateURL(server, key.Group, key.Candidate) + "/alive"
-		return c.exchange(ctx, http.MethodPut, target, body, &renewed)
+		var renewed api.HeartbeatResult
+		err := c.exchange(ctx, http.MethodPut, candidateURL(server, key.Group, key.Candidate)+"/alive", body, &renewed)
+		if err == nil {
+			newRevision.Store(renewed.Revision)
+		}
+		return err
 	}
-	err = c.tryServers(ctx, renewTimeout, put)
-	return renewed.Revision, err
+	err = c.tryServers(ctx, renewTimeout, true, put)
+	return newRevision.Load(), err
 }
 
 func candidateURL(server *url.URL, group, candidate string) string {
@@ -242,36 +246,56 @@ func candidateURL(server *url.URL, group, candidate string) string {
 // starts with the server that responded last.
 //
 // Each server gets an equal part of the time until ctx ends, but at most
-// timeout.
+// timeout. With hedges, a call goes on beside the next one after its part, and
+// the first answer counts: if all servers are slow, none would answer in a part.
 func (c *httpClient) tryServers(
 	ctx context.Context,
 	timeout time.Duration,
+	hedges bool,
 	send func(ctx context.Context, server *url.URL, timeout time.Duration) error,
 ) error {
+	type outcome struct {
+		index int
+		err   error
+	}
+	outcomes := make(chan outcome, len(c.servers))
+	attempts, cancel := context.WithCancel(ctx)
+	defer cancel()
+	attempt := func(index int, limit time.Duration) error {
+		sendCtx, cancel := context.WithTimeout(attempts, limit)
+		defer cancel()
+		sendCtx, _, stop := c.unlessHung(sendCtx, index)
+		defer stop()
+		return send(sendCtx, c.servers[index], limit)
+	}
+
 	var errs []error
 	first := c.preferredServer.Load()
-	for n := range len(c.servers) {
-		index := (int(first) + n) % len(c.servers)
-		share := attemptTimeout(ctx, timeout, len(c.servers)-n)
-		sendCtx, cancel := context.WithTimeout(ctx, share)
-		sendCtx, _, stop := c.unlessHung(sendCtx, index)
-		err := send(sendCtx, c.servers[index], share)
-		stop()
-		cancel()
-
-		response, ok := errors.AsType[*responseError](err)
-		isFinalError := ok && response.isSameEverywhere()
-		if err == nil || isFinalError {
-			c.preferredServer.Store(int64(index))
-			return err
+	for started := 0; ; {
+		var partEnds <-chan time.Time
+		if untried := len(c.servers) - started; untried > 0 && (started == 0 || ctx.Err() == nil) {
+			index, limit := (int(first)+started)%len(c.servers), attemptTimeout(ctx, timeout, untried)
+			if hedges && untried > 1 {
+				partEnds, limit = time.After(limit), timeout
+			}
+			started++
+			go func() { outcomes <- outcome{index, attempt(index, limit)} }()
+		}
+		if len(errs) == started {
+			break
 		}
 
-		errs = append(errs, err)
-		// The address may belong to a load balancer. Then a new
-		// connection may reach another journald.
-		c.http.CloseIdleConnections()
-		if ctx.Err() != nil {
-			break
+		select {
+		case <-partEnds:
+		case o := <-outcomes:
+			if response, ok := errors.AsType[*responseError](o.err); o.err == nil || (ok && response.isSameEverywhere()) {
+				c.preferredServer.Store(int64(o.index))
+				return o.err
+			}
+			errs = append(errs, o.err)
+			// The address may belong to a load balancer. Then a new
+			// connection may reach another journald.
+			c.http.CloseIdleConnections()
 		}
 	}
 

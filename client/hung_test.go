@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"net/http"
@@ -58,6 +59,18 @@ func TestHungServerIsLeftAndASlowOneIsNot(t *testing.T) {
 			require.Equal(t, 4*time.Second, time.Since(began))
 		})
 	}
+}
+
+func TestRenewalSucceedsIfEachServerNeedsMoreThanItsPartOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slow = 1500 * time.Millisecond
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		began := time.Now()
+		_, err := openDelayed(t, func(*http.Request) time.Duration { return slow }).Renew(ctx, alive.Key{}, alive.Heartbeat{}, 0)
+		require.NoError(t, err)
+		require.Equal(t, slow, time.Since(began))
+	})
 }
 
 func TestLeaderFollowsSoonAfterAnOutage(t *testing.T) {
