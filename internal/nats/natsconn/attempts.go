@@ -3,7 +3,6 @@ package natsconn
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 // that to the creation of the stream.
 const answerGrace = 30 * time.Millisecond
 
-var errNewLeader = fmt.Errorf("the stream has a new leader: %w", context.DeadlineExceeded)
+var errNewLeader = errors.New("the stream has a new leader")
 
 // Attempts times requests to a stream out as soon as it has a new leader, since
 // nobody answers those that the former one has got. A shorter timeout would do
@@ -58,22 +57,29 @@ func (a *Attempts) Begin(ctx context.Context, timeout time.Duration) (context.Co
 	if a == nil {
 		return ctx, cancel
 	}
-	ctx, abandon := context.WithCancelCause(ctx)
+	inReign, abandon := context.WithCancelCause(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	stop := context.AfterFunc(a.reign, func() { abandon(errNewLeader) })
-	return attempt{ctx}, func() {
+	return attempt{Context: ctx, inReign: inReign}, func() {
 		stop()
 		cancel()
 	}
 }
 
 // attempt reports an election as a timeout, whose outcome is just as unknown.
-type attempt struct{ context.Context }
+// It does not embed inReign, because a derived context would find that one
+// through Value, and report its error, which is a cancellation.
+type attempt struct {
+	context.Context
+	inReign context.Context
+}
+
+func (a attempt) Done() <-chan struct{} { return a.inReign.Done() }
 
 func (a attempt) Err() error {
-	err := a.Context.Err()
-	if err != nil && errors.Is(context.Cause(a.Context), errNewLeader) {
+	err := a.inReign.Err()
+	if err != nil && errors.Is(context.Cause(a.inReign), errNewLeader) {
 		return context.DeadlineExceeded
 	}
 	return err
