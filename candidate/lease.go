@@ -50,6 +50,7 @@ type lease struct {
 	mu            sync.Mutex      // guards the fields down to noSuccessor
 	heartbeat     alive.Heartbeat // the heartbeat that the next renewal sends
 	renewInterval time.Duration
+	latency       time.Duration // moving average of the renewals that were answered
 	terms         map[*Term]*termLease
 
 	// workDeadline is the time at which the leader's work must begin to

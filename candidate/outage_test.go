@@ -231,6 +231,25 @@ func TestLeaseSurvivesARenewalThatHangs(t *testing.T) {
 	})
 }
 
+// The answers come to take longer than the usual timeout of 2.5 s. At 4 s, a
+// leader that waits its 3 s after each answer would get the next one too late.
+func TestLeaderOutlastsASlowJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, managedPolicy())
+		a := startService(t, sim, "a")
+		sim.waitFor(t, "a leads", isLedBy("a"))
+		for _, latency := range []time.Duration{1500 * time.Millisecond, 4 * time.Second, 0} {
+			a.client.delayResponses(latency)
+			advance(time.Minute)
+			require.True(t, a.isLeading(), latency)
+			require.Len(t, a.terms, 1, latency)
+		}
+
+		// Afterwards a request that hangs is given up as soon as before.
+		require.Equal(t, 2500*time.Millisecond, a.lastTerm(t).candidate.lease.nextRenewal().timeout)
+	})
+}
+
 // A new policy arrives during a renewal. The candidate renews again at once,
 // with the new duration of the lease.
 func TestPolicyThatChangesDuringARenewal(t *testing.T) {

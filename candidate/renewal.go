@@ -106,7 +106,7 @@ func (l *lease) renewLoop(ctx context.Context, workDone <-chan struct{}) error {
 	}
 }
 
-// timeToNextRenewal returns the wait after a renewal. The caller must hold l.mu.
+// timeToNextRenewal returns the time between two renewals. The caller must hold l.mu.
 //
 // An outage of the journal costs a holder its terms if it outlasts the work
 // deadline, so the age of the last renewal shortens the outage that it can bear.
@@ -151,20 +151,31 @@ func (l *lease) nextRenewal() renewal {
 		l.expiry = min(l.expiry, l.clock()+duration)
 	}
 
-	// A request may hang if the server's machine has died. The timeout is short
-	// enough for another attempt before the leader's work has to stop.
-	timeout := l.renewInterval / 2
-	if left := l.workDeadline - l.clock(); left > 0 && len(l.terms) > 0 {
-		timeout = min(timeout, left/2)
-	}
 	return renewal{
-		timeout:   max(timeout, minRenewTimeout),
+		timeout:   l.renewTimeout(),
 		heartbeat: l.heartbeat,
 		interval:  l.renewInterval,
 		revision:  l.revision,
 		isNewKey:  !l.ownsHeartbeatKey || l.revision == 0,
 	}
 }
+
+// renewTimeout returns the timeout of the next request. The caller must hold l.mu.
+//
+// A request may hang if the server's machine has died, so the timeout leaves
+// time for another attempt before the leader's work has to stop. But it grows
+// with the latency: a slow journal stores the abandoned request all the same,
+// and it then takes two more to learn the revision and to renew.
+func (l *lease) renewTimeout() time.Duration {
+	timeout := l.renewInterval / 2
+	if left := l.workDeadline - l.clock(); left > 0 && len(l.terms) > 0 {
+		timeout = min(timeout, left/2)
+	}
+	return max(timeout, min(latencyMargin*l.latency, l.renewInterval), minRenewTimeout)
+}
+
+// latencyMargin is the factor by which an answer may exceed the average latency.
+const latencyMargin = 3
 
 // renewalSteps is the number of moments in an interval at which candidates renew, by default
 // one in 500 ms. journald needs far less processor time for renewals that arrive together.
@@ -203,6 +214,12 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 	defer l.mu.Unlock()
 
 	conflict, isConflict := errors.AsType[*alive.Conflict](result.err)
+	latency := l.clock() - result.sentAt
+	if result.err == nil || isConflict {
+		// More than an interval is a freeze of this process.
+		l.latency = (l.latency + min(latency, l.renewInterval)) / 2
+	}
+
 	switch {
 	case result.err == nil:
 		l.revision = result.revision
@@ -210,7 +227,7 @@ func (l *lease) handleResult(result renewalResult) (time.Duration, error) {
 		l.endTermsOnKeyLoss(result)
 		l.extend(result)
 		l.logRecovery()
-		wait := l.timeToNextRenewal()
+		wait := max(l.timeToNextRenewal()-latency, 0) // as the lease counts from the request
 		return sleep.Aligned(wait, min(l.renewInterval/renewalSteps, wait/4)), nil
 	case isConflict:
 		return l.resolveConflict(conflict.Found, result)
