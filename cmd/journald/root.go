@@ -167,15 +167,13 @@ func addCompletion(root *cobra.Command) {
 	}
 }
 
-// wrapHelp wraps the help of a command and its subcommands at [cli.HelpWidth].
+// wrapHelp wraps the help of a command at [cli.HelpWidth] when it is shown.
 // Names, examples and indented lines are unchanged.
-func wrapHelp(c *cobra.Command) {
-	if !c.HasParent() {
-		template := strings.ReplaceAll(c.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 80 ")
-		c.SetUsageTemplate(template)
-	}
-	c.Long = cli.WrapText(c.Long, cli.HelpWidth)
-	for _, sub := range c.Commands() {
-		wrapHelp(sub)
-	}
+func wrapHelp(root *cobra.Command) {
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 80 "))
+	show := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		c.Long = cli.WrapText(c.Long, cli.HelpWidth)
+		show(c, args)
+	})
 }
