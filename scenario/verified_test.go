@@ -29,7 +29,7 @@ func TestWhatScenariosWriteIsVerified(t *testing.T) {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
 		var records []journal.Record
-		require.NoError(t, Run(t.Context(), s, Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
+		require.NoError(t, Run(t.Context(), s, Options{Quick: true, Record: func(r *journal.Record) { records = append(records, *r) }}))
 		requireVerified(t.Context(), t, records, "")
 	})
 }

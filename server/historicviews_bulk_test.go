@@ -56,6 +56,7 @@ func TestHistoricGroups(t *testing.T) {
 
 // A time selects all records up to it, including those with the same time.
 func TestHistoricViewByTime(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	records, err := h.log.Read(t.Context(), 1, longAgo)
 	require.NoError(t, err)
@@ -81,6 +82,7 @@ func TestHistoricViewByTime(t *testing.T) {
 }
 
 func TestHistoricHistory(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	var all, then api.History
 	h.get("/v1/groups/past/components/web/history?limit=1000", &all)
@@ -95,6 +97,7 @@ func TestHistoricHistory(t *testing.T) {
 // History pages beyond the terms that a view keeps equal those of a complete
 // replay, also with at.
 func TestHistoryPages(t *testing.T) {
+	t.Parallel()
 	const last = 4000 // 445 terms
 	h := start(t, options{initialView: func(h *harness) *view.View { return h.journalOf(last, 1100, last) }})
 	records, err := h.log.Read(t.Context(), 1, last)
@@ -151,6 +154,7 @@ func termsOf(records []journal.Record) (terms []api.Term) {
 // Records have their verdicts, whether this instance applied them or a former
 // one did.
 func TestVerdictsOfOlderRecords(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	want := map[uint64]view.Result{}
 	records, err := h.log.Read(t.Context(), 1, longAgo)

@@ -115,6 +115,7 @@ func TestRecordsOfAllGroupsBeforeASnapshot(t *testing.T) {
 func at(path, when string) string { return path + "?at=" + url.QueryEscape(when) }
 
 func TestInvalidPositions(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	for when, want := range map[string]string{
 		"seq:100000": "there is no record 100000 yet; the newest record is seq:7",
@@ -139,6 +140,7 @@ func TestInvalidPositions(t *testing.T) {
 }
 
 func TestSnapshots(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	var list api.Snapshots
 	h.get("/v1/snapshots", &list)
@@ -175,6 +177,7 @@ func TestSnapshots(t *testing.T) {
 
 // Requests that are canceled stop their replay, and others get their answer.
 func TestConcurrentHistoricViews(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	var all sync.WaitGroup
 	for i := range 40 {

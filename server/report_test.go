@@ -25,6 +25,7 @@ func (h *harness) wholeReport(query string) (report api.Report) {
 
 // An instance that has started from a snapshot reads the older records.
 func TestReportBeforeTheSnapshot(t *testing.T) {
+	t.Parallel()
 	h := restarted(t)
 	records, err := h.log.Read(t.Context(), 1, longAgo)
 	require.NoError(t, err)

@@ -17,6 +17,7 @@ import (
 // A large group continues on the next pages. Each candidate, component and
 // alert is on one of them.
 func TestLargeGroupIsPaged(t *testing.T) {
+	t.Parallel()
 	const components, candidates = 2100, 30
 	h := start(t, options{})
 	h.appendAll(`{"kind":"grant","group":"a","component":"c","candidate":"x","session":"S"}`)

@@ -3,14 +3,12 @@ package main
 import (
 	"crypto/sha256"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"k8s.io/client-go/util/cert"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/testenv"
@@ -21,6 +19,7 @@ import (
 type accessTest struct {
 	*testServer
 	dir    string
+	ca     string // path of the authority's certificate
 	config string // path of the configuration file
 }
 
@@ -28,23 +27,21 @@ type accessTest struct {
 // root, and the given lines below auth.
 func newAccessTest(t *testing.T, auth string, args ...string) *accessTest {
 	t.Helper()
-	a := &accessTest{dir: t.TempDir()}
-	certificate, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
-	require.NoError(t, err)
-	a.write(t, "tls.crt", string(certificate))
-	a.write(t, "tls.key", string(key))
+	authority := testenv.NewAuthority(t)
+	a := &accessTest{dir: t.TempDir(), ca: authority.File}
+	certificate, key := authority.Issue("journald", testenv.ForLoopback)
 	token := call(t.Context(), "", nil, "token", "create", "root", "--file", filepath.Join(a.dir, "tokens"))
 	require.Zero(t, token.code, token.err)
 	a.write(t, "root.token", token.out)
 	a.config = a.write(t, "journald.yaml", fmt.Sprintf(`
-tls: {cert: %[1]s/tls.crt, key: %[1]s/tls.key}
+tls: {cert: %s, key: %s}
 auth:
-  tokens: %[1]s/tokens
-%[2]s
-`, a.dir, auth))
+  tokens: %s/tokens
+%s
+`, certificate, key, a.dir, auth))
 	a.testServer = serve(t, append([]string{"--config", a.config}, args...)...)
 	require.True(t, strings.HasPrefix(a.url, "https://"), a.url)
-	a.environ = append(a.environ, "JOURNALD_CA_FILE="+a.dir+"/tls.crt")
+	a.environ = append(a.environ, "JOURNALD_CA_FILE="+a.ca)
 	return a
 }
 
@@ -90,7 +87,7 @@ func TestAgentWithCAAndToken(t *testing.T) {
 	a := newAccessTest(t, `  rules: [{role: admin, to: ["token:root"]}]
 groups: [{name: g, policy: {election: managed}}]`)
 	file, log := agentFile(t, t.TempDir(), managedHooks)
-	a.startAgent(file, "--ca-file", a.dir+"/tls.crt", "--token-file", a.dir+"/root.token")
+	a.startAgent(file, "--ca-file", a.ca, "--token-file", a.dir+"/root.token")
 	awaitLine(t, log, "lead")
 }
 

@@ -162,6 +162,7 @@ func requireAcksCorrect(t *testing.T, l *Log, acked map[string][]journal.Ack) {
 
 // Calls that arrive during a commit share the next one.
 func TestCallersShareCommits(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	ctx := bounded(t, time.Minute)
 	started, proceed := make(chan struct{}), make(chan struct{})
@@ -197,6 +198,7 @@ func TestCallersShareCommits(t *testing.T) {
 // On a single server a few requests are sent one by one. If one of them needs
 // an atomic batch, the others join it.
 func TestFewRequestsShareBatch(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	for name, callers := range map[string][]int{"separate": {1, 1, 1}, "together": {1, 2, 1, 3}} {
 		var requests []*appendRequest
@@ -219,6 +221,7 @@ func TestFewRequestsShareBatch(t *testing.T) {
 }
 
 func TestCancelBeforeSend(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	started, proceed := make(chan struct{}), make(chan struct{})
 	first, err := newAppendRequest(t.Context(), []journal.Event{confirm("first")})

@@ -29,6 +29,7 @@ func external(t *testing.T) (jetstream.JetStream, Options) {
 }
 
 func TestExternalServer(t *testing.T) {
+	t.Parallel()
 	_, opts := external(t)
 	l := open(t, opts)
 	_, err := l.Append(bounded(t, 10*time.Second), confirm("a"))
@@ -69,6 +70,7 @@ func TestOptionsAreChecked(t *testing.T) {
 
 // The error names each property of a stream that is too weak.
 func TestWeakerStreamIsRefused(t *testing.T) {
+	t.Parallel()
 	want := (&Options{Replicas: 1, MaxBytes: 64 << 20}).streamConfig()
 	for field, weaken := range map[string]func(*jetstream.StreamConfig){
 		"storage":              func(c *jetstream.StreamConfig) { c.Storage = jetstream.MemoryStorage },
@@ -131,6 +133,7 @@ func TestWeakerStreamIsRefused(t *testing.T) {
 // The error names all differences at once, also those that a server would
 // refuse.
 func TestAllWeaknessesAreNamed(t *testing.T) {
+	t.Parallel()
 	want := (&Options{Replicas: 3, MaxBytes: 64 << 20}).streamConfig()
 	require.Empty(t, unmetRequirements(&want, &want))
 	stronger := want
@@ -147,6 +150,7 @@ func TestAllWeaknessesAreNamed(t *testing.T) {
 }
 
 func TestMaxBytesCanOnlyBeRaised(t *testing.T) {
+	t.Parallel()
 	js, opts := external(t)
 	closeLog(t, open(t, opts))
 	opts.MaxBytes *= 2
@@ -162,6 +166,7 @@ func TestMaxBytesCanOnlyBeRaised(t *testing.T) {
 }
 
 func TestSyncSettingOfServers(t *testing.T) {
+	t.Parallel()
 	for _, always := range []bool{true, false} {
 		system := server.NewAccount("SYS")
 		srv, err := server.NewServer(&server.Options{
@@ -202,6 +207,7 @@ func (f guardFunc) MayCreateJournal(ctx context.Context) error { return f(ctx) }
 
 // On a slow disk a creation can outlast its attempt, and end in the middle of the next one.
 func TestLateCreationOfTheStream(t *testing.T) {
+	t.Parallel()
 	opts := embedded(t.TempDir())
 	opts.Guard = guardFunc(func(ctx context.Context) error {
 		nc, err := nats.Connect("", nats.InProcessServer(opts.Server), opts.Server.User())

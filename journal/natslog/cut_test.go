@@ -22,6 +22,7 @@ func openWithReader(t *testing.T) (writer, reader *Log) {
 }
 
 func TestReaderIsToldOfTheCut(t *testing.T) {
+	t.Parallel()
 	all := func(*journal.Record) bool { return true }
 	for name, read := range map[string]func(context.Context, *Log) error{
 		"Follow": func(ctx context.Context, l *Log) error {
@@ -54,6 +55,7 @@ func TestReaderIsToldOfTheCut(t *testing.T) {
 
 // The first cut replaces the stream, which is not lost in between.
 func TestReaderWaitsForARebuild(t *testing.T) {
+	t.Parallel()
 	writer, reader := openWithReader(t)
 	require.NoError(t, writer.js.DeleteStream(t.Context(), Name))
 	require.False(t, reader.mayBeRebuilding(t.Context()))

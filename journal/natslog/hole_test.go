@@ -78,6 +78,7 @@ func TestFollowStopsAtHole(t *testing.T) {
 }
 
 func TestReadStopsAtHole(t *testing.T) {
+	t.Parallel()
 	l := openWithHole(t, 5)
 	records, err := l.Read(t.Context(), 3, 100)
 	require.ErrorIs(t, err, journal.ErrHole)
@@ -101,12 +102,14 @@ func TestReadStopsAtHole(t *testing.T) {
 
 // A start after the end, as from a newer snapshot, means that records are lost.
 func TestFollowAfterEnd(t *testing.T) {
-	l := open(t, embedded(t.TempDir()))
-	_, err := l.Append(t.Context(), confirms("a", 3)...)
-	require.NoError(t, err)
-	_, err = followAll(t, l, 6)
-	require.ErrorIs(t, err, journal.ErrHole)
-	require.ErrorContains(t, err, "4 to 5 are missing, the newest is 3")
+	virtual.Test(t, func(t *testing.T) {
+		l := open(t, embedded(t.TempDir()))
+		_, err := l.Append(t.Context(), confirms("a", 3)...)
+		require.NoError(t, err)
+		_, err = followAll(t, l, 6)
+		require.ErrorIs(t, err, journal.ErrHole)
+		require.ErrorContains(t, err, "4 to 5 are missing, the newest is 3")
+	})
 }
 
 func TestStreamGone(t *testing.T) {
@@ -121,6 +124,7 @@ func TestStreamGone(t *testing.T) {
 }
 
 func TestFollowReturnsError(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirms("a", 1000)...)
 	require.NoError(t, err)
@@ -162,6 +166,7 @@ func TestFollowWhileAppending(t *testing.T) {
 }
 
 func TestFollowDeletesItsConsumer(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirm("a"))
 	require.NoError(t, err)
@@ -174,6 +179,7 @@ func TestFollowDeletesItsConsumer(t *testing.T) {
 }
 
 func TestCloseEndsFollow(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirm("a"))
 	require.NoError(t, err)

@@ -91,6 +91,7 @@ func TestImport(t *testing.T) {
 
 // Publishers can't choose the time of a record by its header.
 func TestTimeHeaderOfNewRecordIsIgnored(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	it, err := newOutgoingMessage(new(confirm("a")))
 	require.NoError(t, err)
@@ -103,6 +104,7 @@ func TestTimeHeaderOfNewRecordIsIgnored(t *testing.T) {
 
 // Import checks all records, and the journal, before it stores anything.
 func TestImportChecksFirst(t *testing.T) {
+	t.Parallel()
 	k := foreign(t, 1000)
 	for _, c := range []struct {
 		name string
@@ -155,6 +157,7 @@ func TestImportChecksFirst(t *testing.T) {
 }
 
 func TestImportIntoAnotherJournal(t *testing.T) {
+	t.Parallel()
 	l := open(t, embedded(t.TempDir()))
 	_, err := l.Append(t.Context(), confirms("a", 3)...)
 	require.NoError(t, err)
@@ -181,6 +184,7 @@ func (a *observedRecords) Each(ctx context.Context, from uint64, fn func([]journ
 // If another journald starts to use the empty journal during an import, the
 // import fails, and that journald can still open the journal.
 func TestImportDuringUse(t *testing.T) {
+	t.Parallel()
 	k := foreign(t, 1000)
 	for name, c := range map[string]struct {
 		acts int // the reading at which it appends; it opens the journal at the first
@@ -226,6 +230,7 @@ func appendAsProjector(t *testing.T, l *Log) {
 // An interrupted import continues. Until it is complete, Open refuses the
 // journal.
 func TestImportContinues(t *testing.T) {
+	t.Parallel()
 	dir, k := t.TempDir(), foreign(t, 3000)
 	l, err := Open(bounded(t, 30*time.Second), embedded(dir))
 	require.NoError(t, err)
@@ -256,6 +261,7 @@ func TestImportContinues(t *testing.T) {
 }
 
 func TestImportAfterUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	l, k := open(t, embedded(t.TempDir())), foreign(t, 40)
 	im := &importer{log: l, ctx: t.Context(), nextSequence: 1, batch: k.records[:20], maxBatchRecords: maxBatch}
 	require.NoError(t, l.setLastImportedSequence(t.Context(), 40))
@@ -276,6 +282,7 @@ func TestImportAfterUnknownOutcome(t *testing.T) {
 
 // The estimated size is never too low, and at most 15 % too high.
 func TestImportedSize(t *testing.T) {
+	t.Parallel()
 	l, k := open(t, embedded(t.TempDir())), foreign(t, 2000)
 	need := uint64(0)
 	for i := range k.records {

@@ -27,6 +27,7 @@ func openLimited(t *testing.T) *Log {
 }
 
 func TestServerWithLimits(t *testing.T) {
+	t.Parallel()
 	l := openLimited(t)
 	ctx := bounded(t, 30*time.Second)
 	var batch []*appendRequest
@@ -62,6 +63,7 @@ func TestServerWithLimits(t *testing.T) {
 
 // The account requires a maximum size of each stream.
 func TestBucketsHaveRequiredSize(t *testing.T) {
+	t.Parallel()
 	l := openLimited(t)
 	lease := l.NewLease(time.Minute)
 	_, err := lease.Acquire(bounded(t, 20*time.Second))
@@ -73,6 +75,7 @@ func TestBucketsHaveRequiredSize(t *testing.T) {
 }
 
 func TestImportToServerWithLimits(t *testing.T) {
+	t.Parallel()
 	l, k := openLimited(t), foreign(t, 500)
 	require.NoError(t, l.Import(bounded(t, 30*time.Second), k, 500, noProgress))
 	requireStored(t, k.records, readAll(t, l))

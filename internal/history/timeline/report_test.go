@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"testing"
@@ -13,11 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay"
-	"github.com/leadership-journal/journald/scenario"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -112,16 +112,10 @@ func requireAgreement(t *testing.T, records []journal.Record, partSizes ...int) 
 }
 
 func TestReportAgreesWithReplayOnScenarios(t *testing.T) {
-	files, err := filepath.Glob("../../../scenarios/*/*.yaml")
-	require.NoError(t, err)
 	causes := map[string]string{}
-	for _, file := range files {
-		t.Run(filepath.Base(file), func(t *testing.T) {
-			s, err := scenario.LoadFile(file)
-			require.NoError(t, err)
-			var records []journal.Record
-			keep := func(r *journal.Record) { records = append(records, *r) }
-			require.NoError(t, scenario.Run(t.Context(), s, scenario.Options{Record: keep}))
+	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
+		t.Run(name, func(t *testing.T) {
+			records := scenariotest.File(t, file)
 			for _, c := range requireAgreement(t, records, 1+len(records)/50).Components {
 				for _, cause := range c.Causes {
 					causes[cause.Cause] = cause.Kind

@@ -10,12 +10,13 @@ import (
 	"github.com/leadership-journal/journald/scenario"
 )
 
-// File returns the journal of a scenario file, which must pass.
+// File returns the journal of a scenario file, which must pass. It leaves the
+// slow invariants to journald test, which runs the same files.
 func File(tb testing.TB, file string) []journal.Record {
 	tb.Helper()
 	s, err := scenario.LoadFile(file)
 	require.NoError(tb, err)
-	return run(tb, s)
+	return run(tb, s, scenario.Options{Quick: true})
 }
 
 // Text is [File] for the text of a scenario.
@@ -23,11 +24,12 @@ func Text(tb testing.TB, text string) []journal.Record {
 	tb.Helper()
 	s, err := scenario.Parse([]byte(text))
 	require.NoError(tb, err)
-	return run(tb, s)
+	return run(tb, s, scenario.Options{})
 }
 
-func run(tb testing.TB, s *scenario.Scenario) (records []journal.Record) {
+func run(tb testing.TB, s *scenario.Scenario, opts scenario.Options) (records []journal.Record) {
 	tb.Helper()
-	require.NoError(tb, scenario.Run(tb.Context(), s, scenario.Options{Record: func(r *journal.Record) { records = append(records, *r) }}))
+	opts.Record = func(r *journal.Record) { records = append(records, *r) }
+	require.NoError(tb, scenario.Run(tb.Context(), s, opts))
 	return records
 }
