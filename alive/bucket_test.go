@@ -379,6 +379,22 @@ func TestClientCanRetrySoonWhileTheBucketHasNoLeader(t *testing.T) {
 	})
 }
 
+func TestTimeoutBetweenTwoRequestsIsATimeout(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		b := open(t, connect(t, url), 1)
+		b.Intercept(func(alive.Request) alive.Request {
+			return func(context.Context, *nats.Msg) (*nats.Msg, error) { return nil, nats.ErrNoResponders }
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), 25*time.Millisecond)
+		defer cancel()
+		_, err := b.Renew(ctx, k1, heartbeat("1"), 0)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.ErrorIs(t, err, nats.ErrNoResponders)
+		require.NotErrorIs(t, err, alive.ErrUnknownOutcome)
+	})
+}
+
 // TestOpenRetriesLostRequests has a cluster that drops requests, as one that
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {

@@ -148,7 +148,10 @@ func (b *Bucket) withStream(ctx context.Context, request func() error) error {
 		timeout = lookupTimeout
 	}
 	var wait time.Duration // the first retry is immediate
-	for isStreamMissing(err) && sleep.For(ctx, wait) {
+	for isStreamMissing(err) {
+		if !sleep.For(ctx, wait) {
+			return fmt.Errorf("%w: %w", err, context.Cause(ctx))
+		}
 		if _, err := b.ensureStreamWithin(ctx, timeout); err != nil {
 			return err
 		}
