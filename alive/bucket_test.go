@@ -49,6 +49,20 @@ func open(tb testing.TB, js jetstream.JetStream, replicas int) *alive.Bucket {
 	return b
 }
 
+// create opens a new bucket after the news of its first election. That may arrive
+// later than the answer to the creation, and would time the first writes out.
+func create(t *testing.T, js jetstream.JetStream, replicas int) *alive.Bucket {
+	t.Helper()
+	if replicas > 1 {
+		elections, err := js.Conn().SubscribeSync("$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.KV_" + alive.Name)
+		require.NoError(t, err)
+		open(t, js, replicas)
+		_, err = elections.NextMsg(testTimeout)
+		require.NoError(t, err)
+	}
+	return open(t, js, replicas)
+}
+
 // uncreatedStream does not find a stream at first, like a cluster in which
 // another client is creating it.
 type uncreatedStream struct {
@@ -76,7 +90,7 @@ func TestOpenWhileAnotherCreatesTheBucket(t *testing.T) {
 func forEachClusterSize(t *testing.T, test func(t *testing.T, b *alive.Bucket, js jetstream.JetStream)) {
 	natsenv.EachSize(t, func(t *testing.T, nodes int) {
 		js := connect(t, natsenv.URLs(t, nodes))
-		test(t, open(t, js, nodes), js)
+		test(t, create(t, js, nodes), js)
 	})
 }
 
@@ -315,14 +329,24 @@ func TestFailedWrites(t *testing.T) {
 // TestConcurrentWriteIsNoConflict has the server refuse a write because another
 // one is under way. It uses a code of its own for that.
 func TestConcurrentWriteIsNoConflict(t *testing.T) {
-	b, f := openWithFaults(t)
-	revision, err := b.Renew(t.Context(), k1, heartbeat("1"), 0)
-	require.NoError(t, err)
-	f.fail(false, &jetstream.APIError{Code: 400, ErrorCode: 10164})
-	_, err = b.Renew(t.Context(), k1, heartbeat("1"), revision)
-	require.ErrorContains(t, err, "try again")
-	_, ok := errors.AsType[*alive.Conflict](err)
-	require.False(t, ok)
+	virtual.Test(t, func(t *testing.T) {
+		b, f := openWithFaults(t)
+		busy := &jetstream.APIError{Code: 400, ErrorCode: 10164}
+		f.fail(false, busy)
+		revision, err := b.Renew(t.Context(), k1, heartbeat("1"), 0)
+		require.NoError(t, err, "a moment later the key is free")
+
+		b.Intercept(func(next alive.Request) alive.Request {
+			return func(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+				f.fail(false, busy)
+				return f.intercept(next)(ctx, m)
+			}
+		})
+		_, err = b.Renew(t.Context(), k1, heartbeat("1"), revision)
+		require.ErrorContains(t, err, "try again")
+		_, ok := errors.AsType[*alive.Conflict](err)
+		require.False(t, ok)
+	})
 }
 
 // unreadable refuses reads, as a cluster does while it has no leader of its

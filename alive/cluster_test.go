@@ -16,7 +16,7 @@ import (
 func TestLostAnswerIsResolvedWithoutARead(t *testing.T) {
 	ctx := t.Context()
 	js := &unreadable{JetStream: connect(t, natsenv.Cluster(t, 3).URL())}
-	b, f := open(t, js, 3), &faultyRequests{}
+	b, f := create(t, js, 3), &faultyRequests{}
 	b.Intercept(f.intercept)
 	revision, err := b.Renew(ctx, k1, heartbeat("1"), 0)
 	require.NoError(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
@@ -22,6 +23,7 @@ var (
 	errDisconnected  = errors.New("there is no connection to NATS, nothing was sent")
 	errWriteUnderway = errors.New("another write of the key is under way, nothing was written; try again")
 	errWrongRevision = errors.New("the key has another revision, nothing was written")
+	errKeyBusy       = fmt.Errorf("another write is under way, or %w", errWrongRevision)
 	errStoredBefore  = errors.New("an earlier attempt was written, and this one was not")
 	errIDUnderway    = errors.New("an earlier attempt is under way, nothing was written")
 )
@@ -172,11 +174,7 @@ func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision ui
 	defer cancel()
 	var newRevision uint64
 	err = b.withStream(ctx, func() (err error) {
-		newRevision, err = b.writeOnce(ctx, key, value, revision, b.renewalID(key, beat))
-		if errors.Is(err, errIDUnderway) {
-			// The server may keep the id of a write that an election has dropped.
-			newRevision, err = b.writeOnce(ctx, key, value, revision, "")
-		}
+		newRevision, err = b.writeWhenFree(ctx, key, value, revision, b.renewalID(key, beat))
 		return err
 	})
 	switch {
@@ -186,6 +184,28 @@ func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision ui
 		return 0, &Conflict{Key: key, Found: &Entry{Heartbeat: beat, Revision: newRevision}}
 	case errors.Is(err, errWrongRevision):
 		return b.resolveConflict(ctx, key, value, revision)
+	}
+	return newRevision, err
+}
+
+// busyKeyTimeout is the time during which a write is repeated if its key is busy.
+const busyKeyTimeout = 250 * time.Millisecond
+
+// writeWhenFree waits briefly for the previous write of the key. A cluster
+// acknowledges a write a moment before it accepts the next one.
+func (b *Bucket) writeWhenFree(
+	ctx context.Context, key Key, value []byte, revision uint64, id string,
+) (newRevision uint64, err error) {
+	began := time.Now()
+	for wait := range retry.Backoff(ctx, streamRetryInterval, busyKeyTimeout) {
+		newRevision, err = b.writeOnce(ctx, key, value, revision, id)
+		if errors.Is(err, errIDUnderway) {
+			// The server may keep the id of a write that an election has dropped.
+			newRevision, err = b.writeOnce(ctx, key, value, revision, "")
+		}
+		if !errors.Is(err, errKeyBusy) || time.Since(began)+wait > busyKeyTimeout {
+			break
+		}
 	}
 	return newRevision, err
 }
@@ -269,7 +289,7 @@ func (b *Bucket) resolveConflict(
 	case isDeleted && revision == 0:
 		// The caller rightly expects no key, but the deletion has left a marker
 		// with a revision of its own. Write over the marker.
-		newRevision, err := b.writeOnce(ctx, key, value, found.Revision, "")
+		newRevision, err := b.writeWhenFree(ctx, key, value, found.Revision, "")
 		if !errors.Is(err, errWrongRevision) {
 			return newRevision, err
 		}
@@ -311,8 +331,10 @@ func wrapUnknownOutcome(err error) error {
 	switch {
 	case errors.As(err, &refusal):
 		switch refusal.ErrorCode {
-		case codeWrongLastSequence, codeWrongLastSequenceConstant:
+		case codeWrongLastSequence:
 			return errWrongRevision
+		case codeWrongLastSequenceConstant:
+			return errKeyBusy
 		case codeIDInFlight:
 			return errIDUnderway
 		case codeStoreFailed:
