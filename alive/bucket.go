@@ -23,6 +23,10 @@ const (
 	maxKeyAge      = time.Hour // minimum time that the bucket keeps a key without renewals
 	requestTimeout = 2 * time.Second
 
+	// relayTimeout is for the renewals that journald writes for its clients. Each
+	// client has a timeout of its own, which is longer while journald is slow.
+	relayTimeout = 4 * time.Second
+
 	// renewalIDWindow is how long the bucket remembers the id of a renewal. It
 	// outlasts NATS's longest election.
 	renewalIDWindow = 20 * time.Second

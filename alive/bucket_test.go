@@ -419,6 +419,22 @@ func TestTimeoutBetweenTwoRequestsIsATimeout(t *testing.T) {
 	})
 }
 
+func TestRenewalForAClientOutlastsASlowCommit(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, url := natsenv.Server(t)
+		b := open(t, connect(t, url), 1)
+		b.Intercept(func(next alive.Request) alive.Request {
+			return func(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+				answer, err := next(ctx, m)
+				virtual.Advance(3 * time.Second)
+				return answer, errors.Join(err, ctx.Err())
+			}
+		})
+		_, err := b.Renew(t.Context(), k1, heartbeat("1"), 0)
+		require.NoError(t, err)
+	})
+}
+
 // TestOpenRetriesLostRequests has a cluster that drops requests, as one that
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {

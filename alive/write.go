@@ -36,7 +36,11 @@ var (
 // other error it was not. If the bucket was lost, Renew creates it again.
 func (b *Bucket) Renew(ctx context.Context, key Key, beat Heartbeat, revision uint64) (uint64, error) {
 	beat.Replaces = revision
-	newRevision, err := b.write(ctx, key, beat, revision)
+	timeout := relayTimeout
+	if b.opts.Existing {
+		timeout = requestTimeout
+	}
+	newRevision, err := b.write(ctx, key, beat, revision, timeout)
 	if err != nil {
 		return 0, fmt.Errorf("renew the heartbeat key of %s in %s: %w", key.Candidate, key.Group, err)
 	}
@@ -54,7 +58,7 @@ func (b *Bucket) Renew(ctx context.Context, key Key, beat Heartbeat, revision ui
 func (b *Bucket) Expire(
 	ctx context.Context, key Key, tombstone Heartbeat, revision uint64,
 ) (bool, error) {
-	_, err := b.write(ctx, key, tombstone, revision)
+	_, err := b.write(ctx, key, tombstone, revision, requestTimeout)
 	if conflict, ok := errors.AsType[*Conflict](err); ok {
 		if conflict.Found == nil {
 			// The caller has seen a key that is gone, so its watch is outdated.
@@ -164,13 +168,13 @@ func (b *Bucket) withStream(ctx context.Context, request func() error) error {
 }
 
 // write writes a value, on condition that its key has the expected revision.
-func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision uint64) (uint64, error) {
+func (b *Bucket) write(ctx context.Context, key Key, beat Heartbeat, revision uint64, timeout time.Duration) (uint64, error) {
 	value, err := json.Marshal(&beat)
 	if err != nil {
 		return 0, fmt.Errorf("encode the heartbeat: %w", err)
 	}
 
-	ctx, cancel := b.attempts.Begin(ctx, requestTimeout)
+	ctx, cancel := b.attempts.Begin(ctx, timeout)
 	defer cancel()
 	var newRevision uint64
 	err = b.withStream(ctx, func() (err error) {
@@ -282,6 +286,8 @@ func parseAck(answer []byte) (uint64, error) {
 func (b *Bucket) resolveConflict(
 	ctx context.Context, key Key, value []byte, revision uint64,
 ) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout) // a cluster drops reads during an election
+	defer cancel()
 	found, isDeleted, err := b.read(ctx, key)
 	switch {
 	case err != nil:
