@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
 )
 
 func TestPeersOfStream(t *testing.T) {
@@ -23,6 +25,34 @@ func TestPeersOfStream(t *testing.T) {
 	peers, err = open(t, opts).streamPeers(bounded(t, time.Minute))
 	require.NoError(t, err)
 	require.Equal(t, []string{"n1"}, peers)
+}
+
+// withoutConsumers fails a test that creates a consumer.
+type withoutConsumers struct {
+	jetstream.JetStream
+	t *testing.T
+}
+
+func (w withoutConsumers) CreatePushConsumer(ctx context.Context, name string, c jetstream.ConsumerConfig) (jetstream.PushConsumer, error) {
+	w.t.Error("on a slow disk, a new consumer blocks the routes of the cluster")
+	return w.JetStream.CreatePushConsumer(ctx, name, c)
+}
+
+func TestRepeatedIDsNeedNoConsumer(t *testing.T) {
+	ctx, l := bounded(t, time.Minute), openThree(t)[0]
+	_, err := l.Append(ctx, confirms("a", 3)...)
+	require.NoError(t, err)
+	l.consumerJS = withoutConsumers{l.consumerJS, t}
+
+	forgetIDs(l)
+	acks, err := l.Append(ctx, confirm("x"), confirm("a-1"))
+	require.NoError(t, err)
+	require.Equal(t, []journal.Ack{{Sequence: 4}, {Sequence: 2, Duplicate: true}}, acks)
+
+	repeated, fresh := requestOf(t, confirm("a-2")), requestOf(t, confirm("y"))
+	l.commit([]*appendRequest{repeated, fresh})
+	require.Equal(t, []journal.Ack{{Sequence: 3, Duplicate: true}}, repeated.acks())
+	require.Equal(t, []journal.Ack{{Sequence: 5}}, fresh.acks(), "no lookup has stored a record")
 }
 
 // A server that has lost the others answers with its own replica, which may be

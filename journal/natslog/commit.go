@@ -123,8 +123,7 @@ func (l *Log) attemptCommit(batch []*appendRequest, onDuplicate func([]*appendRe
 	if len(batch) <= 1 {
 		return l.commitSeparately(batch)
 	}
-	unreplicated := l.stream.CachedInfo().Config.Replicas == 1
-	if unreplicated && isFasterUnbatched(batch) {
+	if !l.isReplicated() && isFasterUnbatched(batch) {
 		return l.commitSeparately(batch)
 	}
 

@@ -1,8 +1,11 @@
 package natslog
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -18,13 +21,20 @@ const clockSkew = 30 * time.Second
 // acknowledges them as duplicates.
 //
 // JetStream refuses a whole atomic batch if it knows one of the message ids,
-// and doesn't tell where that message is. Messages can't be looked up by id
-// either. So this scans the headers of all records that are recent enough for
-// the server to remember. The next attempt then sends only the other events.
+// and doesn't tell where that message is. Only a replicated stream can look an
+// id up. Otherwise this scans the headers of all records that are recent enough
+// for the server to remember. The next attempt then sends only the other events.
 //
 // Any replica may serve the scan. If it is behind and lacks a record, the
 // server refuses the request again, and the scan is repeated.
 func (l *Log) acknowledgeStored(r *appendRequest) error {
+	pending := r.pendingMessages()
+	if l.isReplicated() {
+		if err := l.lookUpIDs(pending); err != nil || len(r.pendingMessages()) < len(pending) {
+			return errors.Join(err, l.confirmAcks([]*appendRequest{r}))
+		}
+	}
+
 	info, err := l.Info(l.lifetime)
 	if err != nil {
 		return err
@@ -37,7 +47,6 @@ func (l *Log) acknowledgeStored(r *appendRequest) error {
 	ctx, cancel := context.WithCancel(l.lifetime)
 	defer cancel()
 	defer context.AfterFunc(r.ctx, cancel)()
-	pending := r.pendingMessages()
 	if err := l.acknowledgeSelected(ctx, recent, pending); err != nil || len(r.pendingMessages()) < len(pending) {
 		return err
 	}
@@ -49,8 +58,8 @@ func (l *Log) acknowledgeStored(r *appendRequest) error {
 // events are among the newest, because they were stored just before an outage.
 const newestRecordsSearched = 2 * maxPageSize
 
-// acknowledgeNewest is like acknowledgeStored for several requests, but looks
-// only at the newest records, and only for a short time.
+// acknowledgeNewest is like acknowledgeStored for several requests, but never scans a
+// replicated stream. Of another it scans only the newest records, for a short time.
 func (l *Log) acknowledgeNewest(batch []*appendRequest) error {
 	var items []*outgoingMessage
 	for _, r := range batch {
@@ -62,6 +71,9 @@ func (l *Log) acknowledgeNewest(batch []*appendRequest) error {
 	if len(items) == 0 {
 		return nil
 	}
+	if l.isReplicated() {
+		return l.lookUpIDs(items)
+	}
 
 	ctx, cancel := context.WithTimeout(l.lifetime, 2*attemptTimeout)
 	defer cancel()
@@ -72,6 +84,38 @@ func (l *Log) acknowledgeNewest(batch []*appendRequest) error {
 	from := info.Last - min(info.Last, newestRecordsSearched) + 1
 	return l.acknowledgeSelected(ctx, consumerConfigFrom(from), items)
 }
+
+// unreachableSequence is the end of no journal.
+const unreachableSequence = 1 << 62
+
+// lookUpIDs acknowledges the messages whose ids the stream's leader remembers.
+//
+// Each id is sent on a condition that can't hold, so nothing is stored. A replicated
+// stream checks the id first, and answers with its sequence. A scan would need a
+// consumer, during whose creation NATS waits for the disk with a lock that its
+// routes need. On a slow disk that stops all renewals.
+func (l *Log) lookUpIDs(items []*outgoingMessage) error {
+	ctx, cancel := l.attempts.Begin(l.lifetime, attemptTimeout)
+	defer cancel()
+
+	errs := make([]error, len(items))
+	var lookups sync.WaitGroup
+	for i, it := range items {
+		lookups.Go(func() {
+			ack, err := l.js.Publish(ctx, it.msg.Subject, nil,
+				jetstream.WithMsgID(it.id), jetstream.WithExpectLastSequence(unreachableSequence), jetstream.WithRetryAttempts(0))
+			if err == nil {
+				it.ack = journal.Ack{Sequence: ack.Sequence, Duplicate: true}
+			} else if publishOutcomeOf(err) != outcomeRefused {
+				errs[i] = fmt.Errorf("look up the id %s: %w", it.id, err)
+			}
+		})
+	}
+	lookups.Wait()
+	return cmp.Or(errs...)
+}
+
+func (l *Log) isReplicated() bool { return l.stream.CachedInfo().Config.Replicas > 1 }
 
 // acknowledgeSelected acknowledges the messages whose ids are among the selected
 // records as duplicates.

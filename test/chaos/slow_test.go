@@ -13,15 +13,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestSlowness slows all members down for two minutes. Nobody has failed, so at
-// most one takeover is excusable.
+// TestSlowness slows all members down for two minutes. Nobody has failed, so no
+// term may end, and at most one takeover is excusable.
 func TestSlowness(t *testing.T) {
 	t.Parallel()
 	for name, slow := range map[string]func(*cluster, time.Duration){"disk": slowDisks, "processor": starve} {
 		t.Run(name, func(t *testing.T) {
 			withJournald(t, setup{size: 3, identities: true}, func(j *journald) {
 				before := j.takeovers()
-				j.episode("slow "+name, func() { slow(j.cluster, 2*time.Minute) })
+				j.harmless("slow "+name, func() { slow(j.cluster, 2*time.Minute) })
 				n := j.takeovers() - before
 				j.log.Printf("RESULT takeovers=%d", n)
 				if n > 1 {
