@@ -26,6 +26,9 @@ test-processes: export JOURNALD_PLUGINS = $(abspath java)
 # The tests mostly wait, so more packages run at once than a small machine has processors,
 # and those that take longest come first. test-servers has the full number of random cases,
 # and the tests of examples/, each of which links a whole journald.
+#
+# Go's cache holds no test binaries, and linking them is a third of the work. With -o they
+# stay in bin/test, and only stale ones are linked again. That needs unique package names.
 .PHONY: test
 test: export RAPID_CHECKS = 20
 test: export JOURNALD_SCHEDULES = 10
@@ -34,9 +37,9 @@ test: ### run the tests that need only Go, in a few minutes
 	@$(BUILD) $(NO_INLINING) -o bin/test/journald ./cmd/journald
 	@bin/test/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
 	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
-	@$(PLAINTEST) -p 8 ./cmd/journald ./server ./journal/natslog ./test/docs ./scenario ./view \
-		$$(go list -find ./... | grep -v /journald/examples/) 2>&1 | tee -a bin/test.log | \
-		awk '/^ok / {n++; next} !/^(\?|go: downloading) / {print} END {print n+0, "packages passed."}'
+	@$(PLAINTEST) -p 8 -ldflags=-s -o bin/test/ ./cmd/journald ./server ./journal/natslog ./test/docs ./scenario ./view \
+		$$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -v /journald/examples/) 2>&1 | \
+		tee -a bin/test.log | awk '/^ok / {n++; next} !/^go: downloading / {print} END {print n+0, "packages passed."}'
 	@echo 'make test-all adds the linter, the race detector, clusters, real servers (Kubernetes, ZooKeeper,'
 	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and 45 minutes.'
 
