@@ -3,11 +3,14 @@
 package scenario
 
 import (
+	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
+	"github.com/leadership-journal/journald/journal"
 )
 
 func TestSkippedRenewalsChangeNothing(t *testing.T) {
@@ -25,5 +28,42 @@ func TestScenariosOfTheProjectOnObjectsForEachComponent(t *testing.T) {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
 		require.NoError(t, Run(t.Context(), s, Options{Backend: split{}}))
+	})
+}
+
+// TestScenariosFollowTheRules compares the scenario files with the model, but
+// for those about matters that it does not cover.
+func TestScenariosFollowTheRules(t *testing.T) {
+	compared, files := 0, scenariofiles.Find(t, scenariofiles.All)
+	files["forgotten"] = "testdata/model/a-forgotten-candidate-gets-another-chance.yaml"
+	for name, file := range files {
+		s, err := LoadFile(file)
+		require.NoError(t, err)
+		if !isModeled(s) {
+			continue
+		}
+		compared++
+		t.Run(name, func(t *testing.T) {
+			w, err := newWorld(t.Context(), s, Options{Backend: simulated{}, Quick: true})
+			require.NoError(t, err)
+			defer func() { require.NoError(t, w.close()) }()
+			c := compareWithModel(w)
+			for _, step := range s.steps {
+				require.NoError(t, c.run(step), "step %d", step.number)
+			}
+		})
+	}
+	require.Greater(t, compared, 40)
+}
+
+// isModeled reports whether the model covers a scenario. It knows no observed
+// systems, jobs, late or repeated events and frozen instances.
+func isModeled(s *Scenario) bool {
+	observes := slices.ContainsFunc(s.targets(), func(t journal.Target) bool { return t.Observe || t.Guarded })
+	return !observes && !slices.ContainsFunc(s.steps, func(step step) bool {
+		isObserved := bytes.Contains(step.value, []byte(`"observer":`)) || bytes.Contains(step.value, []byte(`"observed":`))
+		isLate := bytes.Contains(step.value, []byte(`"late":`))
+		isJob := bytes.Contains(step.value, []byte(`"job":`)) || bytes.Contains(step.value, []byte(`"defers":`))
+		return isObserved || isJob || isLate || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
 	})
 }
