@@ -97,8 +97,11 @@ func decodingError[T any](err error) *journal.FieldError {
 		}
 	case kind == jsontext.KindString && semantic.Err != nil: // an invalid duration
 		return &journal.FieldError{Field: member, Problem: semantic.Err.Error()}
-	case kind == jsontext.KindNumber && semantic.GoType != nil && semantic.GoType.Kind() == reflect.Uint64:
-		return &journal.FieldError{Field: member, Problem: "is a JSON number, which is not valid here; write a 64-bit integer in digits only"}
+	case semantic.GoType != nil && semantic.GoType.Kind() == reflect.Uint64:
+		return &journal.FieldError{
+			Field:   member,
+			Problem: fmt.Sprintf("is a JSON %s, which is not valid here; write a 64-bit integer in digits only", kind),
+		}
 	}
 	return &journal.FieldError{
 		Field:   member,

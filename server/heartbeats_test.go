@@ -103,7 +103,7 @@ func TestInvalidHeartbeats(t *testing.T) {
 		{`{"incarnation": 1}`, "incarnation", "is a JSON number, which is not valid here"},
 		{`{"incarnation": "1", "revison": 3}`, "revison", `did you mean "revision"?`},
 		{`{"incarnation": "1", "revision": -3}`, "revision", "is not valid here"},
-		{`{"incarnation": "1", "revision": "3"}`, "revision", "is not valid here"},
+		{`{"incarnation": "1", "revision": "3"}`, "revision", "is a JSON string, which is not valid here; write a 64-bit integer"},
 		{`{"incarnation": "1", "lease": 15}`, "lease", "is not valid here"},
 		{`{"incarnation": "1", "lease": "15"}`, "lease", "write it like 30s"},
 		{`{"incarnation": "1", "lease": "-1s"}`, "lease", "is not between"},
