@@ -26,7 +26,7 @@ const (
 var (
 	loopbackAddress = regexp.MustCompile(`127\.0\.0\.1:\d{4}\b`)
 	exitComment     = regexp.MustCompile(`exits with (\d)`)
-	killCommand     = regexp.MustCompile(`^(kill.* )%(\d|\?\S+)$`)
+	killCommand     = regexp.MustCompile(`^(kill[^%]* )%(\d|\?\S+)( && wait %\S+)?$`)
 )
 
 // Shell simulates the terminal in which a reader follows a page of the
