@@ -41,7 +41,7 @@ test: ### run the tests that need only Go, in a few minutes
 		$$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -v /journald/examples/) 2>&1 | \
 		tee -a bin/test.log | awk '/^ok / {n++; next} !/^go: downloading / {print} END {print n+0, "packages passed."}'
 	@echo 'make test-all adds the linter, the race detector, clusters, real servers (Kubernetes, ZooKeeper,'
-	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and 45 minutes.'
+	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
 
 .PHONY: test-all
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)

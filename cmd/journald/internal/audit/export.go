@@ -40,7 +40,7 @@ func newExport(r *cli.Remote) *cobra.Command {
 		Use:   "export",
 		Short: "Write the journal to a file",
 		Long: "Write the whole journal as lines of JSON, with hashes, checksums and a signed checkpoint.\n" +
-			"The same journal gives the same bytes. All bytes are checked while they arrive.\n\n" +
+			"Only the checkpoint differs between instances. All bytes are checked while they arrive.\n\n" +
 			"A file is written as FILE.partial and renamed when it is complete. After an interruption\n" +
 			"the same command continues. An incomplete output lacks the last line, {\"end\": ...}, and\n" +
 			"all commands refuse it.\n\n" +
