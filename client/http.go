@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -50,6 +51,9 @@ type httpClient struct {
 
 	streamTimeout time.Duration // time without data after which Follow connects again
 	reconnects    atomic.Uint64 // times that Follow has restored a connection
+
+	probesMu sync.Mutex
+	probes   []*sharedProbe // by the index of their server; nil if none is in flight
 }
 
 func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient {
@@ -67,6 +71,7 @@ func newHTTP(ctx context.Context, opts Options, servers serverList) *httpClient 
 		token:         cmp.Or(tokenfile.File(opts.TokenFile), tokenfile.Default()),
 		logger:        opts.Logger,
 		streamTimeout: defaultStreamTimeout,
+		probes:        make([]*sharedProbe, len(servers.urls)),
 		http: &http.Client{Transport: tlsfile.NewTransport(&http.Transport{
 			Proxy:               http.ProxyFromEnvironment,
 			Protocols:           &protocols,

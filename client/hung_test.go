@@ -5,7 +5,9 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,6 +36,7 @@ func openDelayed(t *testing.T, delay delayedServers) Client {
 	c, err := Open(t.Context(), Options{Server: "http://a,http://b", Group: "g", Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	c.(*httpClient).http.Transport = delay
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	return c
 }
 
@@ -106,4 +109,44 @@ func TestRequestsGoToTheServerOfTheStream(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "b", renewedAt)
 	})
+}
+
+func TestOverdueRequestsShareTheirProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var probes atomic.Int64
+		c := openDelayed(t, func(r *http.Request) time.Duration {
+			if r.URL.Path == "/livez" {
+				probes.Add(1)
+			}
+			return 4 * time.Second
+		})
+		errs := make(chan error, 10)
+		for range cap(errs) {
+			go func() {
+				_, err := c.Renew(t.Context(), alive.Key{}, alive.Heartbeat{}, 0)
+				errs <- err
+			}()
+		}
+		for range cap(errs) {
+			require.NoError(t, <-errs)
+		}
+		require.EqualValues(t, 2, probes.Load())
+	})
+}
+
+func TestProbeKeepsItsConnection(t *testing.T) {
+	peers := make(chan string, 2)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		peers <- r.RemoteAddr
+		_, _ = io.WriteString(w, "ok\n")
+	}))
+	defer server.Close()
+	c, err := Open(t.Context(), Options{Server: server.URL, Group: "g", Logger: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	for range cap(peers) {
+		require.True(t, c.(*httpClient).probe(t.Context(), 0))
+	}
+	first, second := <-peers, <-peers
+	require.Equal(t, first, second)
+	require.NoError(t, c.Close())
 }
