@@ -9,8 +9,6 @@ package status
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -193,7 +191,7 @@ func (s *Sampler) Run(ctx context.Context) {
 		repeat(sampleInterval, func(ctx context.Context) { s.sampleStream(ctx, name) })
 	}
 	if s.opts.DataDir != "" {
-		repeat(sampleInterval, s.sampleData)
+		tasks.Go(func() { s.watchDataDir(ctx) })
 	}
 	if s.opts.Archive != nil {
 		repeat(announceInterval, s.sampleArchive)
@@ -326,13 +324,5 @@ func (s *Sampler) sampleObserver(ctx context.Context, name string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.observers[name] = observerSample{position.At, position.Takeover, fault}
-	}
-}
-
-// sampleData notices a deleted data directory, to whose open files NATS goes on writing.
-// NATS may create the directory again, which brings nothing back.
-func (s *Sampler) sampleData(context.Context) {
-	if _, err := os.Stat(s.opts.DataDir); errors.Is(err, fs.ErrNotExist) {
-		s.isDataGone.Store(true)
 	}
 }

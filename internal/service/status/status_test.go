@@ -3,6 +3,7 @@ package status_test
 import (
 	"context"
 	"fmt"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -262,4 +263,24 @@ func TestLossesThatTheStreamDoesNotShow(t *testing.T) {
 			require.Regexp(t, "no stream LEADERSHIP any more.*the records 5 to 9 are neither", fmt.Sprint(r.Checks))
 		})
 	})
+}
+
+func TestDeletedDataDirectory(t *testing.T) {
+	for name, isRecreated := range map[string]bool{"absent": false, "created again between two samples": true} {
+		virtual.Run(t, name, func(t *testing.T) {
+			_, url := natsenv.Server(t)
+			dir := t.TempDir()
+			s, _ := run(t, status.Options{JetStream: connect(t, url), Instance: "a", DataDir: dir}, status.Progress{})
+			virtual.Advance(4500 * time.Millisecond)
+			require.NotContains(t, concerns(s.Report()), "data")
+
+			require.NoError(t, os.Remove(dir))
+			if isRecreated {
+				require.NoError(t, os.Mkdir(dir, 0o700))
+			}
+			await(t, s, func(c require.TestingT, r status.Report) {
+				require.Contains(c, concerns(r)["data"], "critical: the data directory of this instance was deleted")
+			})
+		})
+	}
 }

@@ -1,11 +1,16 @@
 package status
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
 	"slices"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
@@ -45,5 +50,26 @@ func (s *Sampler) reportRoom(r *Report, ownStore int64) {
 				stream.bytes, stream.maxBytes, name, store)})
 			return
 		}
+	}
+}
+
+// watchDataDir notices a deleted data directory, to whose open files NATS goes on writing.
+// The next consumer creates the directory again, so the path alone proves nothing. The
+// original stays open, or the new one could get its inode. Other errors are tried again.
+func (s *Sampler) watchDataDir(ctx context.Context) {
+	original, err := os.Open(s.opts.DataDir)
+	for err != nil && !errors.Is(err, fs.ErrNotExist) && sleep.For(ctx, sampleInterval) {
+		original, err = os.Open(s.opts.DataDir)
+	}
+	if err != nil {
+		s.isDataGone.Store(errors.Is(err, fs.ErrNotExist))
+		return
+	}
+	defer original.Close()
+
+	for !s.isDataGone.Load() && sleep.For(ctx, sampleInterval) {
+		held, heldErr := original.Stat()
+		named, err := os.Stat(s.opts.DataDir)
+		s.isDataGone.Store(errors.Is(err, fs.ErrNotExist) || err == nil && heldErr == nil && !os.SameFile(held, named))
 	}
 }
