@@ -31,7 +31,8 @@ export GOFLAGS := $(strip $(SHARED_FLAGS) $(shell go env GOFLAGS))
 endif
 
 # Without inlining, journald's own packages and their tests compile in half the time.
-NO_INLINING := '-gcflags=github.com/leadership-journal/journald/...=-dwarf=false -l'
+# One thread for each saves another tenth, since many of them compile at once.
+NO_INLINING := '-gcflags=github.com/leadership-journal/journald/...=-dwarf=false -l -c=1'
 lint compat: export GOFLAGS += $(NO_INLINING)
 
 # Without cgo, so that all machines of one platform can share a build of the linter.
