@@ -55,6 +55,41 @@ func TestRepeatedIDsNeedNoConsumer(t *testing.T) {
 	require.Equal(t, []journal.Ack{{Sequence: 5}}, fresh.acks(), "no lookup has stored a record")
 }
 
+// failingLookups fails a lookup of an id with each of its errors.
+type failingLookups struct {
+	jetstream.JetStream
+	errs chan error
+}
+
+func (f failingLookups) Publish(ctx context.Context, subject string, data []byte, o ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
+	select {
+	case err := <-f.errs:
+		return nil, err
+	default:
+		return f.JetStream.Publish(ctx, subject, data, o...)
+	}
+}
+
+func TestFailedLookupOfIDs(t *testing.T) {
+	ctx, l := bounded(t, time.Minute), openThree(t)[0]
+	_, err := l.Append(ctx, confirms("a", 2)...)
+	require.NoError(t, err)
+	errs := make(chan error, 1)
+	l.js = failingLookups{l.js, errs}
+
+	r := requestOf(t, confirm("a-1"))
+	errs <- context.DeadlineExceeded
+	require.ErrorIs(t, l.acknowledgeStored(r), context.DeadlineExceeded)
+	require.Len(t, r.pendingMessages(), 1, "a slow server gets no scan")
+
+	wait.Until(t, "a scan finds what the lookup has missed", func() bool { // its replica may be behind
+		errs <- &jetstream.APIError{ErrorCode: jetstream.JSErrCodeStreamWrongLastSequence}
+		require.NoError(t, l.acknowledgeStored(r))
+		return len(r.pendingMessages()) == 0
+	})
+	require.Equal(t, []journal.Ack{{Sequence: 2, Duplicate: true}}, r.acks())
+}
+
 // A server that has lost the others answers with its own replica, which may be
 // old. The log must reject that.
 func TestAnswerWithoutLeader(t *testing.T) {
