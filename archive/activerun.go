@@ -56,6 +56,7 @@ func (r *activeRun) run(programCtx context.Context) error {
 
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
+	settled := time.After(settleTime)
 	for {
 		var err error
 		select {
@@ -63,6 +64,12 @@ func (r *activeRun) run(programCtx context.Context) error {
 			err = r.apply(batch)
 		case saveErr := <-r.saveResult:
 			err = r.handleSaveResult(ctx, saveErr)
+		case <-settled:
+			// A predecessor that was killed has left no last snapshot, and faults come in series.
+			// The store must exist, since it can't be created while a member is down.
+			if r.hasSnapshot && r.isSnapshotDue(r.opts.Every/25) {
+				err = r.takeSnapshot()
+			}
 		case <-ticker.C:
 			if !r.opts.Active() {
 				return nil
@@ -113,7 +120,7 @@ func (r *activeRun) apply(batch []journal.Record) error {
 	if err := r.seal(batch); err != nil {
 		return err
 	}
-	if r.isSnapshotDue() {
+	if r.isSnapshotDue(r.opts.Every) {
 		return r.takeSnapshot()
 	}
 	return nil
@@ -141,8 +148,8 @@ func (r *activeRun) seal(batch []journal.Record) error {
 
 // isSnapshotDue reports whether to take a snapshot now. The condition on bytes
 // keeps the snapshots of a large view from growing faster than the journal.
-func (r *activeRun) isSnapshotDue() bool {
-	hasEnoughRecords := r.newRecords >= r.opts.Every
+func (r *activeRun) isSnapshotDue(minRecords uint64) bool {
+	hasEnoughRecords := r.newRecords >= minRecords
 	hasEnoughBytes := r.newRecordBytes > r.lastSnapshotSize
 	return !r.isSaving && hasEnoughRecords && hasEnoughBytes && time.Now().After(r.retryAt)
 }

@@ -74,7 +74,7 @@ const defaultEvery = 50_000
 //
 // A snapshot is due after [KeeperOptions.Every] records, provided that they are
 // larger in total than the previous snapshot. Another one may be taken at
-// shutdown.
+// shutdown, and after a takeover.
 type Keeper struct{ opts KeeperOptions }
 
 // NewKeeper checks the options and returns a keeper. [Keeper.Run] does the
@@ -93,6 +93,8 @@ func NewKeeper(opts KeeperOptions) (*Keeper, error) {
 const (
 	// checkInterval is how often KeeperOptions.Active is polled.
 	checkInterval = time.Second
+	// settleTime lets the elections after a takeover go ahead of its snapshot.
+	settleTime = 5 * time.Second
 	// shutdownTimeout limits the time for the final seal, and for storing a small snapshot.
 	shutdownTimeout = 5 * time.Second
 	// maxRetryDelay caps the backoff after an error.

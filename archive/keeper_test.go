@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
@@ -140,6 +141,31 @@ func TestKeeperIsIdleWhileNotActive(t *testing.T) {
 	k.active.Store(false)
 	k.stop()
 	require.LessOrEqual(t, idle.begun, 1)
+}
+
+func TestSnapshotAfterATakeover(t *testing.T) {
+	for name, c := range map[string]struct{ saved, want uint64 }{
+		"many records since the last one": {100, 1000},
+		"few records":                     {501, 501},
+		"no store":                        {0, 0},
+	} {
+		virtual.Run(t, name, func(t *testing.T) {
+			w := newTestArchive(t)
+			w.append(1000)
+			if c.saved > 0 {
+				w.saveAt(c.saved)
+			}
+			w.startKeeper(archive.KeeperOptions{Every: 25 * 500})
+			virtual.Advance(4 * time.Second)
+			require.Equal(t, c.saved, w.newestView().Sequence(), "elections go first")
+			virtual.Advance(4 * time.Second)
+			require.Equal(t, c.want, w.newestView().Sequence())
+
+			w.append(1000)
+			virtual.Advance(time.Minute)
+			require.Equal(t, c.want, w.newestView().Sequence(), "the next one waits for the usual number")
+		})
+	}
 }
 
 // For a short time two instances may be active. Both may store snapshots.
