@@ -207,7 +207,7 @@ func TestParkedRecordWarnsForADay(t *testing.T) {
 			s.awaitCheck(query.CheckWarning, form)
 			require.Contains(t, s.must("get", "events", "shop/web", "-o", "wide"), form)
 		}
-		s.awaitCheck(query.CheckWarning, "lasts until 2027-01-02")
+		s.awaitCheck(query.CheckWarning, "lasts until 2077-01-02")
 		s.end(cli.ErrTerminated)
 
 		virtual.Advance(24 * time.Hour)

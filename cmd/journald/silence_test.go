@@ -52,13 +52,13 @@ func TestAnswersAboutADeadPublisher(t *testing.T) {
 		s.dieAfterThreeReports()
 		during := time.Now().Add(-time.Minute).Format(time.RFC3339)
 
-		require.Contains(t, s.run("check").out, "CRITICAL - LeaderSilent of shop/web: a has shown no sign of life since 2027-01-01T00:01:00Z")
+		require.Contains(t, s.run("check").out, "CRITICAL - LeaderSilent of shop/web: a has shown no sign of life since 2077-01-01T00:01:00Z")
 		require.Regexp(t, `shop/web +unknown +a +http://a`, s.must("get", "leaders"))
 		require.Regexp(t, `shop/web +unknown`, s.must("get", "leaders", "--at", during))
 		require.Contains(t, s.must("why", "shop/web"), "The leader is unknown: a has been silent since")
 		require.Equal(t, cli.ExitUnknown, s.run("replay", "--gaps").code)
 		require.Regexp(t, `"unobserved\w*": 9[01]`, s.must("report", "-o", "json"))
-		require.Regexp(t, `"state":"unknown".*"address":"http://a".*"lastHeard":"2027-01-01T00:01:00`, s.routedLeader())
+		require.Regexp(t, `"state":"unknown".*"address":"http://a".*"lastHeard":"2077-01-01T00:01:00`, s.routedLeader())
 
 		s.reportLeader("b")
 		virtual.Advance(10 * time.Second)
@@ -90,6 +90,6 @@ func TestAnswersAboutAPublisherThatReportedOnce(t *testing.T) {
 		require.Regexp(t, `shop/web +confirmed .*last heard .*00:00:00`, s.must("get", "leaders"))
 		require.Contains(t, s.must("why", "shop/web"), "It was last heard at")
 		require.Contains(t, s.must("describe", "shop/web"), "it sends no regular signs of life")
-		require.Regexp(t, `"state":"confirmed".*"lastHeard":"2027-01-01T00:00:00`, s.routedLeader())
+		require.Regexp(t, `"state":"confirmed".*"lastHeard":"2077-01-01T00:00:00`, s.routedLeader())
 	})
 }

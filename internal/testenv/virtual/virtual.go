@@ -30,10 +30,14 @@ import (
 // synctest fails a test that leaves a goroutine behind.
 const linger = 5 * time.Minute
 
-// Test runs a test in virtual time, which begins with the year 2027. The test can
+// Test runs a test in virtual time, which begins with the year 2077. The test can
 // be neither parallel nor have subtests, but may be a subtest itself.
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
+
+	// NATS expires messages in files by the real clock, so virtual time must be ahead of it.
+	start := time.Date(2077, 1, 1, 0, 0, 0, 0, time.UTC)
+	require.True(t, time.Now().Before(start), "virtual time must begin in the future")
 
 	// All of the following belongs to the process. Setenv refuses a parallel test.
 	t.Setenv("JOURNALD_VIRTUAL_TIME", "1")
@@ -50,7 +54,7 @@ func Test(t *testing.T, test func(t *testing.T)) {
 	defer useTransport(http.DefaultTransport)
 	defer forgiveLeakOfNATS()
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))) // after the records of all fixtures
+		time.Sleep(time.Until(start))
 		network.Simulate(&loopback{listeners: map[int]*listener{}})
 		useTransport(&http.Transport{DialContext: network.Simulated().DialContext, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute})
 		t.Cleanup(func() { time.Sleep(linger) })
