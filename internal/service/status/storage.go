@@ -65,7 +65,7 @@ func (s *Sampler) watchDataDir(ctx context.Context) {
 		s.isDataGone.Store(errors.Is(err, fs.ErrNotExist))
 		return
 	}
-	defer original.Close()
+	defer func() { _ = original.Close() }() // nothing was written
 
 	for !s.isDataGone.Load() && sleep.For(ctx, sampleInterval) {
 		held, heldErr := original.Stat()
