@@ -22,11 +22,11 @@ type loss struct {
 	holder    *journal.LeaderInfo
 	revision  uint64 // of the lock at its last renewal
 	duration  time.Duration
+	heldSince time.Time
 
 	// The holder has stopped between these times.
 	earliest, latest time.Time
 	isReleased       bool
-	isDelayed        bool // it happened before this run of the observer
 
 	pod, node string // empty unless they are known
 }
@@ -52,7 +52,7 @@ func (l *lock) newLoss(released time.Time) *loss {
 	// Electors renew at least three times within the duration.
 	interval := cmp.Or(l.interval, l.record.Duration/3)
 	s := &loss{
-		id: l.id, elections: slices.Collect(maps.Keys(l.leaders())), holder: l.record.Leader(),
+		id: l.id, elections: slices.Collect(maps.Keys(l.leaders())), holder: l.record.Leader(), heldSince: l.heldSince(),
 		revision: l.renewedRevision, duration: l.record.Duration, earliest: l.renewedAt, latest: l.renewedAt.Add(interval),
 	}
 	if !released.IsZero() && released.Before(s.latest.Add(stampTolerance)) {
@@ -85,7 +85,6 @@ func (t *lockTracker) seekCause(s *loss) (begin func()) {
 		return func() {}
 	}
 	key := s.elections[0]
-	s.isDelayed = s.earliest.Before(t.began)
 	t.queue.add(key, func(_ context.Context, r *observer.Recorder) error {
 		known := r.Properties(key, s.holder)
 		s.pod, s.node = known[podProperty], known[nodeProperty]
@@ -108,7 +107,7 @@ func (t *lockTracker) seekCause(s *loss) (begin func()) {
 
 // awaitCause looks for a cause until Kubernetes would have shown one, and records it.
 func (t *lockTracker) awaitCause(ctx context.Context, s *loss) {
-	if s.pod == "" && s.isDelayed { // the journal may have forgotten the pod with a takeover
+	if s.pod == "" && s.heldSince.Before(t.began) { // the journal may have forgotten the pod with a takeover
 		s.pod = hostOf(s.holder.Candidate)
 	}
 	delay := nodeStatusDelay

@@ -3,9 +3,11 @@
 package kubernetes_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -157,9 +159,21 @@ func TestCauses(t *testing.T) {
 }
 
 // The service ends its term itself, under its own name, while journald is away.
+// heldRequests calls hold before each request.
+type heldRequests struct {
+	next http.RoundTripper
+	hold func()
+}
+
+func (h heldRequests) RoundTrip(r *http.Request) (*http.Response, error) {
+	h.hold()
+	return h.next.RoundTrip(r)
+}
+
+// The leader stops when the observer has started again, but has not yet read the lock.
 func TestCauseOfAReportedTermAfterARestart(t *testing.T) {
 	t.Parallel()
-	c, j := newCluster(t, kube.Config(t)), observertest.New(t)
+	c, j := newCluster(t, rest.CopyConfig(kube.Config(t))), observertest.New(t)
 	report := func(data journal.Data) {
 		j.Append(journal.Event{ID: data.Kind(), Source: "candidate/web-1", Group: c.namespace, Component: "leases/web", Time: time.Now(), Data: data})
 	}
@@ -171,11 +185,19 @@ func TestCauseOfAReportedTermAfterARestart(t *testing.T) {
 	awaitPosition(t, j, time.Now())
 	stop()
 
+	j.Append(journal.Event{ID: "next", Source: "projector/next", Group: "_", Data: &journal.Takeover{Instance: "next", Rules: view.Rules}})
+	var hasAsked atomic.Bool
+	held, answer := context.WithCancel(t.Context())
+	c.config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return heldRequests{next, func() { hasAsked.Store(true); <-held.Done() }}
+	})
+	j.Run(c.source())
+	wait.Until(t, "the observer has started", hasAsked.Load)
+
 	c.deletePod()
 	c.lease("web", "", time.Second)
 	report(&journal.Revoke{Session: "s", Reason: "shutdown"})
-	j.Append(journal.Event{ID: "next", Source: "projector/next", Group: "_", Data: &journal.Takeover{Instance: "next", Rules: view.Rules}})
-	j.Run(c.source())
+	answer()
 	require.Equal(t, &words.Cause{Name: "rollout", Kind: "handover", Says: "shut down: its pod was replaced in a rollout of Deployment web"},
 		c.awaitCause(j, "web").Cause)
 }
