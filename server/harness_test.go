@@ -180,7 +180,8 @@ func start(tb testing.TB, o options) *harness {
 			if o.setUp != nil {
 				o.setUp(n.Server)
 			}
-			n.Server.SetTimeouts(o.writeTimeout, o.streamWriteTimeout, o.appendTimeout, o.catchUpTimeout)
+			// On a busy machine, a large append can take longer than the defaults allow.
+			n.Server.SetTimeouts(o.writeTimeout, o.streamWriteTimeout, cmp.Or(o.appendTimeout, time.Minute), cmp.Or(o.catchUpTimeout, time.Minute))
 		},
 	})
 	require.NoError(tb, err)
@@ -253,7 +254,7 @@ func (h *harness) post(body string) answer {
 // view.
 func (h *harness) appendAll(events ...string) []api.Ack {
 	h.tb.Helper()
-	a := h.do("POST", "/v1/events?wait=applied", "application/json", "["+strings.Join(events, ",")+"]")
+	a := h.do("POST", "/v1/events?wait=applied&timeout=1m", "application/json", "["+strings.Join(events, ",")+"]")
 	require.Equal(h.tb, http.StatusCreated, a.status, a.body)
 	var acks []api.Ack
 	require.NoError(h.tb, json.Unmarshal([]byte(a.body), &acks))

@@ -73,3 +73,26 @@ func TestLargeGroupIsPaged(t *testing.T) {
 	}
 	require.Equal(t, components, shown)
 }
+
+func TestPageEndsByBytes(t *testing.T) {
+	t.Parallel()
+	h := start(t, options{})
+	var events []string
+	for i := range 20 {
+		events = append(events, fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":"s/x","type":"leadership.leave.v1","subject":"a",`+
+			`"data":{"candidate":"x","incarnation":"1"},"pad":"%s"}`, i, strings.Repeat("x", 260_000)))
+	}
+	acks := h.appendAll(events...)
+
+	var sizes []int
+	for cursor, next := "", 0; next == 0 || cursor != ""; {
+		var page api.Records
+		h.get("/v1/events?group=a&kind=leave&limit=1000&cursor="+cursor, &page)
+		for _, r := range page.Records {
+			require.Equal(t, acks[next].Sequence, r.Sequence)
+			next++
+		}
+		sizes, cursor = append(sizes, len(page.Records)), page.Next
+	}
+	require.Equal(t, []int{8, 8, 4}, sizes)
+}

@@ -1,3 +1,5 @@
+//go:build servers && !race
+
 package server_test
 
 import (

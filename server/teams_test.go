@@ -24,7 +24,7 @@ import (
 	"github.com/leadership-journal/journald/server"
 )
 
-const postApplied = "POST /v1/events?wait=applied"
+const postApplied = "POST /v1/events?wait=applied&timeout=1m"
 
 // startTeams starts a server with an admin of all groups, one of each team, and an
 // operator of one component.

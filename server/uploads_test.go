@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/access"
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
@@ -98,29 +97,6 @@ func TestLimitOfBytes(t *testing.T) {
 	m.expectAnnounced(413, "root", 1<<20+1)
 	require.Equal(t, 413, m.postChunked("root", strings.Repeat(" ", 1<<20+1)))
 	m.expect(200, "web-1", "PUT /v1/groups/shop/candidates/web-1/alive", heartbeat("1", 0))
-}
-
-func TestPageEndsByBytes(t *testing.T) {
-	t.Parallel()
-	h := start(t, options{})
-	var events []string
-	for i := range 20 {
-		events = append(events, fmt.Sprintf(`{"specversion":"1.0","id":"%d","source":"s/x","type":"leadership.leave.v1","subject":"a",`+
-			`"data":{"candidate":"x","incarnation":"1"},"pad":"%s"}`, i, strings.Repeat("x", 260_000)))
-	}
-	acks := h.appendAll(events...)
-
-	var sizes []int
-	for cursor, next := "", 0; next == 0 || cursor != ""; {
-		var page api.Records
-		h.get("/v1/events?group=a&kind=leave&limit=1000&cursor="+cursor, &page)
-		for _, r := range page.Records {
-			require.Equal(t, acks[next].Sequence, r.Sequence)
-			next++
-		}
-		sizes, cursor = append(sizes, len(page.Records)), page.Next
-	}
-	require.Equal(t, []int{8, 8, 4}, sizes)
 }
 
 // Older agents and other clients send the output of their checks as it is.
