@@ -1,4 +1,6 @@
-package journal_test
+//go:build !race
+
+package generate_test
 
 import (
 	"math/rand/v2"
@@ -30,7 +32,8 @@ func damaged(random *rand.Rand, raw, other []byte) []byte {
 }
 
 // The cache of a decoder must not change its results, for damaged records and
-// wrong subjects too.
+// wrong subjects too. In the package journal, this test would make Go compile the
+// generator, the view and the projector a second time.
 func TestDecoderEqualsNewRecord(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // nothing is secret
 	var decoder journal.Decoder
