@@ -78,7 +78,7 @@ func (u *uncreatedStream) Stream(ctx context.Context, name string) (jetstream.St
 }
 
 func TestOpenWhileAnotherCreatesTheBucket(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	open(t, js, 1)
 	u := &uncreatedStream{js, 3}
@@ -155,7 +155,7 @@ func TestExpireChecksRevision(t *testing.T) {
 
 // TestExpireMissingKey writes a tombstone as the first entry of a new bucket.
 func TestExpireMissingKey(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	b := open(t, connect(t, url), 1)
 	written, err := b.Expire(t.Context(), k1, tombstone(9), 0)
 	require.NoError(t, err)
@@ -167,7 +167,7 @@ func TestExpireMissingKey(t *testing.T) {
 // TestDeletedKeyCountsAsMissing deletes the key with a key-value client, which
 // leaves a marker.
 func TestDeletedKeyCountsAsMissing(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	ctx := t.Context()
@@ -204,7 +204,7 @@ func TestLostBucketIsCreatedAgain(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, url := natsenv.Server(t)
+			url := natsenv.URLs(t, 1)
 			js := connect(t, url)
 			b := open(t, js, 1)
 			old, err := b.Renew(t.Context(), k1, heartbeat("1"), 0)
@@ -225,7 +225,7 @@ func TestLostBucketIsCreatedAgain(t *testing.T) {
 // TestOpenCorrectsConfig opens a bucket that another client has created with
 // settings on which leases do not work.
 func TestOpenCorrectsConfig(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	_, err := js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: alive.Name, History: 5, TTL: time.Second})
 	require.NoError(t, err)
@@ -248,7 +248,7 @@ type faultyRequests struct {
 // openWithFaults opens a bucket whose writes can fail.
 func openWithFaults(t *testing.T) (*alive.Bucket, *faultyRequests) {
 	t.Helper()
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	b, f := open(t, js, 1), &faultyRequests{conn: js.Conn()}
 	b.Intercept(f.intercept)
@@ -364,7 +364,7 @@ func (u *unreadable) Stream(ctx context.Context, name string) (jetstream.Stream,
 }
 
 func TestExistingBucketIsNotCreated(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	b, err := alive.Open(t.Context(), js, alive.Options{Existing: true, Logger: logger(t)})
 	require.NoError(t, err)
@@ -392,7 +392,7 @@ func (electingCluster) Stream(ctx context.Context, _ string) (jetstream.Stream, 
 
 func TestClientCanRetrySoonWhileTheBucketHasNoLeader(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		b, err := alive.Open(t.Context(), electingCluster{connect(t, url)}, alive.Options{Existing: true, Logger: logger(t)})
 		require.NoError(t, err)
 		began := time.Now()
@@ -405,7 +405,7 @@ func TestClientCanRetrySoonWhileTheBucketHasNoLeader(t *testing.T) {
 
 func TestTimeoutBetweenTwoRequestsIsATimeout(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		b := open(t, connect(t, url), 1)
 		b.Intercept(func(alive.Request) alive.Request {
 			return func(context.Context, *nats.Msg) (*nats.Msg, error) { return nil, nats.ErrNoResponders }
@@ -421,7 +421,7 @@ func TestTimeoutBetweenTwoRequestsIsATimeout(t *testing.T) {
 
 func TestRenewalForAClientOutlastsASlowCommit(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		b := open(t, connect(t, url), 1)
 		b.Intercept(func(next alive.Request) alive.Request {
 			return func(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
@@ -439,7 +439,7 @@ func TestRenewalForAClientOutlastsASlowCommit(t *testing.T) {
 // has just started.
 func TestOpenRetriesLostRequests(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		for nth := range int64(2) {
 			js := natsenv.NewLossy(t, url)
 			js.Lose(nth + 1)

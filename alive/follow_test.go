@@ -113,7 +113,7 @@ func TestFollow(t *testing.T) {
 }
 
 func TestChangesArriveInOrder(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	b := open(t, connect(t, url), 1)
 	e := startFollow(t, b)
 	e.waitFor("began")
@@ -130,7 +130,7 @@ func TestChangesArriveInOrder(t *testing.T) {
 // TestInvalidKeysAreIgnored has other clients write invalid keys and values. An
 // invalid value belongs to no incarnation.
 func TestInvalidKeysAreIgnored(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	e := startFollow(t, b)
@@ -165,7 +165,7 @@ func TestFollowDetectsLostBucket(t *testing.T) {
 // TestExpireOfMissingKeyRestartsWatch checks that a missing key is noticed when
 // its tombstone is written, since deletions are not reported.
 func TestExpireOfMissingKeyRestartsWatch(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	b := open(t, js, 1)
 	r := &candidate{t: t, b: b}
@@ -189,7 +189,7 @@ func TestFollowDetectsFailedConnection(t *testing.T) {
 		"stalled": {(*testenv.TCPProxy).Freeze, (*testenv.TCPProxy).Thaw},
 	} {
 		virtual.Run(t, name, func(t *testing.T) {
-			_, url := natsenv.Server(t)
+			url := natsenv.URLs(t, 1)
 			r := &candidate{t: t, b: open(t, connect(t, url), 1)}
 			proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
 			e := startFollow(t, open(t, connect(t, "nats://"+proxy.Addr()), 1))

@@ -77,7 +77,7 @@ func TestConcurrentRenewals(t *testing.T) {
 // interrupt, and returns their errors.
 func renewUnanswered(t *testing.T, interrupt func(*nats.Conn, context.CancelFunc)) []error {
 	t.Helper()
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	open(t, connect(t, url), 1)
 	proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
 	js := connect(t, "nats://"+proxy.Addr())
@@ -115,7 +115,7 @@ func TestCanceledRequestsAreForgotten(t *testing.T) {
 // TestCanceledRequestDoesNotAffectBatch cancels some requests of a batch,
 // perhaps the one that sends it.
 func TestCanceledRequestDoesNotAffectBatch(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	b := open(t, connect(t, url), 1)
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -48,7 +48,7 @@ func TestServerEndsAfterTheCleanupsOfItsTest(t *testing.T) {
 }
 
 func TestExternalNATS(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	require.Equal(t, url, journaldtest.NewServer(t, fmt.Sprintf("nats: {url: %q, maxBytes: 64MiB}", url)).NATSURL)
 }
 

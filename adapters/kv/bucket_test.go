@@ -23,7 +23,7 @@ import (
 func logger(tb testing.TB) *slog.Logger { return slog.New(slog.NewTextHandler(tb.Output(), nil)) }
 
 func TestBucketIsReadableByAnyClient(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	bucket := open(t, js)
 	_, err := bucket.Push(t.Context(), document("flink.prod", "job/a:1", 7, someLeader("b=2", "a=1")))
@@ -50,7 +50,7 @@ func TestBucketIsReadableByAnyClient(t *testing.T) {
 }
 
 func TestChangedPhaseIsWritten(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	bucket := open(t, connect(t, url))
 	doc := document("g", "c", 7, someLeader())
 	push(t, bucket, doc)
@@ -69,7 +69,7 @@ func push(t *testing.T, bucket *kv.Bucket, doc *projector.Document) projector.Re
 }
 
 func TestInvalidValueIsReplaced(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	bucket := open(t, js)
 	plain, err := js.KeyValue(t.Context(), kv.Name)
@@ -80,7 +80,7 @@ func TestInvalidValueIsReplaced(t *testing.T) {
 }
 
 func TestDocumentWithSeveralComponentsIsRefused(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	bucket := open(t, connect(t, url))
 	doc := document("g", "c", 7, someLeader())
 	doc.Entries["d"] = projector.Entry{}
@@ -92,7 +92,7 @@ func TestDocumentWithSeveralComponentsIsRefused(t *testing.T) {
 }
 
 func TestTooLargeValueIsPermanent(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	bucket := open(t, connect(t, url))
 	_, err := bucket.Push(t.Context(), document("g", "c", 7, someLeader("p="+string(make([]byte, 2<<20)))))
 	require.ErrorIs(t, err, projector.ErrPermanent)
@@ -104,7 +104,7 @@ func TestOpenRefusesANonDurableBucket(t *testing.T) {
 		"age":    {Bucket: kv.Name, TTL: time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, url := natsenv.Server(t)
+			url := natsenv.URLs(t, 1)
 			js := connect(t, url)
 			_, err := js.CreateKeyValue(t.Context(), config)
 			require.NoError(t, err)
@@ -115,7 +115,7 @@ func TestOpenRefusesANonDurableBucket(t *testing.T) {
 }
 
 func TestOpenUsesAnExistingBucket(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	_, err := js.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: kv.Name, History: 3})
 	require.NoError(t, err)
@@ -130,7 +130,7 @@ func TestOpenUsesAnExistingBucket(t *testing.T) {
 // TestNewestRetriesWithoutResponders deletes the bucket's stream, so that no
 // server responds, as in a cluster that has just created it.
 func TestNewestRetriesWithoutResponders(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	bucket := open(t, js)
 	require.NoError(t, js.DeleteStream(t.Context(), "KV_leaders"))
@@ -155,7 +155,7 @@ func TestNewestRetriesWithoutResponders(t *testing.T) {
 // started.
 func TestOpenRetriesLostRequests(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		for nth := range int64(3) {
 			js := natsenv.NewLossy(t, url)
 			js.Lose(nth + 1)
@@ -169,13 +169,13 @@ func TestOpenRetriesLostRequests(t *testing.T) {
 }
 
 func TestOpenNeedsALogger(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	_, err := kv.Open(t.Context(), connect(t, url), kv.Options{})
 	require.Error(t, err)
 }
 
 func TestClosedBucketRefuses(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	bucket := open(t, connect(t, url))
 	require.NoError(t, bucket.Close(t.Context()))
 	_, err := bucket.Push(t.Context(), document("g", "c", 7, someLeader()))
@@ -203,7 +203,7 @@ func pushAll(tb testing.TB, bucket *kv.Bucket, n int, sequence uint64, fresh boo
 // that the server refuses the batches with them.
 func TestOneConflictFailsOneWrite(t *testing.T) {
 	const keys = 300
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	bucket := open(t, js)
 	require.NoError(t, errors.Join(pushAll(t, bucket, keys, 1, false)...))
@@ -229,7 +229,7 @@ func TestOneConflictFailsOneWrite(t *testing.T) {
 func TestConnectionBreaksDuringBatch(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		const keys = 200
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		proxy := testenv.NewTCPProxy(t, natsenv.Address(url))
 		bucket := open(t, connect(t, "nats://"+proxy.Addr()))
 		reader := open(t, connect(t, url))
@@ -259,7 +259,7 @@ func TestConnectionBreaksDuringBatch(t *testing.T) {
 // without a batch.
 func TestConcurrentWritesShareBatches(t *testing.T) {
 	const keys = 256
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	js := connect(t, url)
 	bucket := open(t, js)
 	push(t, bucket, document("g", "alone", 1, someLeader()))
@@ -284,7 +284,7 @@ func TestConcurrentWritesShareBatches(t *testing.T) {
 func BenchmarkPush(b *testing.B) {
 	for _, keys := range []int{1, 256} {
 		b.Run(fmt.Sprintf("keys=%d/bucket", keys), func(b *testing.B) {
-			_, url := natsenv.Server(b)
+			url := natsenv.URLs(b, 1)
 			bucket := open(b, connect(b, url))
 			sequence := uint64(1)
 			require.NoError(b, errors.Join(pushAll(b, bucket, keys, sequence, false)...))
@@ -295,7 +295,7 @@ func BenchmarkPush(b *testing.B) {
 			b.ReportMetric(float64(b.N*keys)/b.Elapsed().Seconds(), "writes/s")
 		})
 		b.Run(fmt.Sprintf("keys=%d/plain", keys), func(b *testing.B) {
-			_, url := natsenv.Server(b)
+			url := natsenv.URLs(b, 1)
 			js := connect(b, url)
 			open(b, js)
 			plain, err := js.KeyValue(b.Context(), kv.Name)

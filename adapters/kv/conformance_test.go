@@ -39,7 +39,7 @@ type object struct {
 }
 
 func newObject(tb testing.TB) conformance.Object {
-	_, url := natsenv.Server(tb)
+	url := natsenv.URLs(tb, 1)
 	o := &object{
 		gate:  &writeGate{ended: make(chan struct{})},
 		proxy: testenv.NewTCPProxy(tb, natsenv.Address(url)),

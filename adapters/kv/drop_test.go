@@ -9,7 +9,7 @@ import (
 )
 
 func TestDropSparesANameThatHasReturned(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	bucket := open(t, connect(t, url))
 	has := func(component string) bool {
 		_, ok, err := bucket.Get(t.Context(), "g", component)

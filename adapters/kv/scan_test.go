@@ -23,7 +23,7 @@ import (
 func TestTakeoverScansTheBucket(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		const components, news = 3000, 2000
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		js := connect(t, url)
 		l, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
 		require.NoError(t, err)
@@ -115,7 +115,7 @@ func (unclosedWatcher) Stop() error                               { return nil }
 
 // A shutdown right after a takeover waits for the scan.
 func TestScanEndsIfCanceledWhileItsWatchStarts(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	bucket, ended := open(t, cancelingJetStream{connect(t, url), cancel}), make(chan error, 1)

@@ -33,7 +33,7 @@ type testLedger struct {
 
 func newTestLedger(t *testing.T) *testLedger {
 	t.Helper()
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	return newTestLedgerOn(t, url, 1)
 }
 

@@ -258,7 +258,7 @@ func TestSealerOptionsAreRequired(t *testing.T) {
 
 // A cluster that has just started drops some requests.
 func TestLostRequestIsRepeated(t *testing.T) {
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	w := newTestLedgerOn(t, url, 1)
 	w.appendEvents(10)
 	w.seal()

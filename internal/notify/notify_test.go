@@ -212,7 +212,7 @@ func TestTooLargeMessageIsSplit(t *testing.T) {
 
 func TestStandbyTakesOverAnUnfinishedMessage(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		_, servers := natsenv.Server(t)
+		servers := natsenv.URLs(t, 1)
 		hook := newReceiver(t, "hook", config.Webhook)
 		open := func(name string) *instance {
 			c := settings(t, hook)

@@ -28,12 +28,12 @@ func open(t *testing.T, url string) *stream.Log {
 // the stream with permission to delete, and then removes this permission.
 func journalWithGap(t *testing.T) *stream.Log {
 	t.Helper()
-	_, whole := natsenv.Server(t)
+	whole := natsenv.URLs(t, 1)
 	like, err := open(t, whole).JetStream().Stream(t.Context(), stream.Name)
 	require.NoError(t, err)
 	config := like.CachedInfo().Config
 	config.DenyDelete, config.DenyPurge = false, false
-	_, url := natsenv.Server(t)
+	url := natsenv.URLs(t, 1)
 	conn, err := nats.Connect(url)
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)
