@@ -1,4 +1,4 @@
-//go:build !race
+//go:build servers && !race
 
 package archive_test
 

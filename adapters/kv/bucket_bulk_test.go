@@ -1,4 +1,4 @@
-//go:build !race
+//go:build servers && !race
 
 package kv_test
 
@@ -16,7 +16,7 @@ import (
 func TestConcurrentPushesAreAllWritten(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		const keys = 2500
-		_, url := natsenv.Server(t)
+		url := natsenv.URLs(t, 1)
 		bucket := open(t, connect(t, url))
 		require.NoError(t, errors.Join(pushAll(t, bucket, keys, 1, false)...))
 		require.NoError(t, errors.Join(pushAll(t, bucket, keys, 2, false)...), "based on the revisions in the acknowledgements")
