@@ -1,12 +1,10 @@
 package natsserver
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
+	"os"
 	"os/exec"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -30,14 +28,13 @@ func serverMethods(t *testing.T) map[string]string {
 	files, err := exec.CommandContext(t.Context(), "go", "list", "-find", "-f", "{{range .GoFiles}}{{$.Dir}}/{{.}}\n{{end}}",
 		reflect.TypeFor[server.Server]().PkgPath()).Output()
 	require.NoError(t, err)
+	method := regexp.MustCompile(`\nfunc \(s \*Server\) (\w+)(.*) \{`)
 	methods := map[string]string{}
 	for name := range strings.Lines(string(files)) {
-		file, err := parser.ParseFile(token.NewFileSet(), strings.TrimSpace(name), nil, parser.SkipObjectResolution)
+		source, err := os.ReadFile(strings.TrimSpace(name))
 		require.NoError(t, err)
-		for _, declaration := range file.Decls {
-			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "*Server" {
-				methods[f.Name.Name] = types.ExprString(f.Type)
-			}
+		for _, match := range method.FindAllStringSubmatch(string(source), -1) {
+			methods[match[1]] = "func" + match[2]
 		}
 	}
 	return methods
