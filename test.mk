@@ -25,10 +25,11 @@ test-processes: export JOURNALD_PLUGINS = $(abspath java)
 
 # The tests mostly wait, so more packages run at once than a small machine has processors,
 # and those that take longest come first. test-servers has the full number of random cases,
-# and the tests of examples/, each of which links a whole journald.
+# and the packages in SERVERS_ONLY, each of which links a whole journald or tests a test's helper.
 #
 # Go's cache holds no test binaries, and linking them is a third of the work. With -o they
 # stay in bin/test, and only stale ones are linked again. That needs unique package names.
+SERVERS_ONLY := examples cmd/journald/internal/demo journaldtest internal/notify internal/testenv
 .PHONY: test
 test: export RAPID_CHECKS = 20
 test: export JOURNALD_SCHEDULES = 10
@@ -38,10 +39,11 @@ test: ### run the tests that need only Go, in a few minutes
 	@bin/test/journald test scenarios/* >bin/test.log 2>&1 || { cat bin/test.log; exit 1; }
 	@echo "$$(grep -c '^ok ' bin/test.log) scenarios passed."
 	@$(PLAINTEST) -p 8 -ldflags=-s -o bin/test/ ./cmd/journald ./server ./journal/natslog ./test/docs ./scenario ./view \
-		$$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -v /journald/examples/) 2>&1 | \
+		$$(go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -v $(SERVERS_ONLY:%=-e /journald/%)) 2>&1 | \
 		tee -a bin/test.log | awk '/^ok / {n++; next} !/^go: downloading / {print} END {print n+0, "packages passed."}'
-	@echo 'make test-all adds the linter, the race detector, clusters, real servers (Kubernetes, ZooKeeper,'
-	@echo 'Flink, Druid, Chromium), kills and outages, and a release. It needs Debian, root and about an hour.'
+	@echo 'make test-all adds the linter, the race detector, notifications, examples, most guides, clusters,'
+	@echo 'real servers (Kubernetes, ZooKeeper, Flink, Druid, Chromium), kills and outages, and a release.'
+	@echo 'It needs Debian, root and about an hour.'
 
 .PHONY: test-all
 test-all: test ### install what is missing, and run all that CI runs (Debian, as root)
