@@ -32,7 +32,9 @@ func (t *serviceTarget) Watch(ctx context.Context, report func(projector.Observa
 	t.changes, t.last.shown = changes, nil
 	t.mu.Unlock()
 	watches.Go(func() { servicesIn(t.Services, t.namespace).named(t.name).signal(ctx, changes) })
-	watches.Go(func() { slicesIn(t.Services, t.namespace).labeled(discoveryv1.LabelServiceName, t.name).signal(ctx, changes) })
+	watches.Go(func() {
+		slicesIn(t.Services, t.namespace).labeled(discoveryv1.LabelServiceName, t.name).signal(ctx, changes)
+	})
 	watchPod := func(name string) context.CancelFunc {
 		ctx, cancel := context.WithCancel(ctx)
 		if name != "" {
