@@ -20,21 +20,25 @@ type silence struct{}
 
 func (silence) Printf(string, ...any) {}
 
-// zooKeeperClient returns a client that has a session, and its events from then
-// on.
-func zooKeeperClient(t *testing.T, servers ...string) (*zk.Conn, <-chan zk.Event) {
+// zooKeeperClient returns a client that has a session.
+func zooKeeperClient(t *testing.T, servers ...string) *zk.Conn {
 	t.Helper()
-	client, events, err := zk.Connect(servers, 10*time.Second, zk.WithLogger(silence{}))
+	client, _, err := zk.Connect(servers, 10*time.Second, zk.WithLogger(silence{}))
 	require.NoError(t, err)
 	t.Cleanup(client.Close)
-	awaitSession(t, events, zk.StateHasSession)
-	return client, events
+	awaitSession(t, client)
+	return client
 }
 
-func awaitSession(t *testing.T, events <-chan zk.Event, state zk.State) {
+// awaitSession polls, since the library drops events when six are unread.
+func awaitSession(t *testing.T, client *zk.Conn) {
 	t.Helper()
-	for wait.Receive(t, "the client is in "+state.String(), events).State != state {
-	}
+	wait.Until(t, "the client has a session", func() bool { return client.State() == zk.StateHasSession })
+}
+
+func awaitDisconnection(t *testing.T, client *zk.Conn) {
+	t.Helper()
+	wait.Until(t, "the client is disconnected", func() bool { return client.State() != zk.StateHasSession })
 }
 
 // write creates a node, again and again until the answer is that it is there.
@@ -71,24 +75,24 @@ func TestZooKeeperRestartsWithItsData(t *testing.T) {
 	require.Equal(t, []string{server.Addr(0)}, server.Servers())
 	// ZooKeeper 3.8 may never respond on a connection that it has accepted during its start.
 	gate := testenv.NewTCPProxy(t, server.Addr(0))
-	client, events := zooKeeperClient(t, gate.Addr())
+	client := zooKeeperClient(t, gate.Addr())
 	write(t, client, "/a")
 	requireHolds(t, client, "/a")
 
 	require.NoError(t, server.Kill(0))
-	awaitSession(t, events, zk.StateDisconnected)
+	awaitDisconnection(t, client)
 	gate.Cut()
 	require.Equal(t, -1, server.Leader(t.Context()))
 	require.NoError(t, server.Start(0))
 	require.NoError(t, server.AwaitQuorum(t.Context()))
 	gate.Resume()
-	wait.Until(t, "the client has a session", func() bool { return client.State() == zk.StateHasSession })
+	awaitSession(t, client)
 	requireHolds(t, client, "/a")
 }
 
 func TestZooKeeperEnsembleLivesWithAMajority(t *testing.T) {
 	ensemble := testenv.ZooKeeperEnsemble(t, 3)
-	client, events := zooKeeperClient(t, ensemble.Servers()...)
+	client := zooKeeperClient(t, ensemble.Servers()...)
 	write(t, client, "/three")
 
 	first := awaitLeader(t, ensemble)
@@ -98,19 +102,16 @@ func TestZooKeeperEnsembleLivesWithAMajority(t *testing.T) {
 	write(t, client, "/two")
 
 	require.NoError(t, ensemble.Kill(second))
-	wait.Until(t, "the client is disconnected", func() bool { return client.State() != zk.StateHasSession })
+	awaitDisconnection(t, client)
 	wait.Until(t, "the ensemble has no leader", func() bool { return ensemble.Leader(t.Context()) == -1 })
-	for len(events) > 0 {
-		<-events
-	}
 
 	require.NoError(t, ensemble.Start(first))
 	require.NoError(t, ensemble.AwaitQuorum(t.Context()))
-	awaitSession(t, events, zk.StateHasSession)
+	awaitSession(t, client)
 	require.NoError(t, ensemble.Start(second))
 	require.NoError(t, ensemble.AwaitQuorum(t.Context()))
 	for i := range 3 {
-		member, _ := zooKeeperClient(t, ensemble.Addr(i))
+		member := zooKeeperClient(t, ensemble.Addr(i))
 		_, err := member.Sync("/two")
 		require.NoError(t, err)
 		requireHolds(t, member, "/three")
@@ -152,14 +153,14 @@ func TestZooKeeperExpiresASession(t *testing.T) {
 // requireExpires expires the session of a client of node i.
 func requireExpires(t *testing.T, nodes *testenv.ZooKeeperNodes, i int) {
 	t.Helper()
-	client, events := zooKeeperClient(t, nodes.Addr(i))
+	client := zooKeeperClient(t, nodes.Addr(i))
 	_, err := client.Create("/ephemeral", nil, zk.FlagEphemeral, zk.WorldACL(zk.PermAll))
 	require.NoError(t, err)
 	session := client.SessionID()
 
 	require.NoError(t, nodes.ExpireSession(t.Context(), session))
-	awaitSession(t, events, zk.StateExpired)
-	leader, _ := zooKeeperClient(t, nodes.Addr(awaitLeader(t, nodes)))
+	wait.Until(t, "the client has learned of the expiry", func() bool { return client.SessionID() != session })
+	leader := zooKeeperClient(t, nodes.Addr(awaitLeader(t, nodes)))
 	found, _, err := leader.Exists("/ephemeral")
 	require.NoError(t, err)
 	require.False(t, found)
@@ -176,7 +177,7 @@ func TestSharedZooKeeperIsStartedOnceAndStopped(t *testing.T) {
 	code := shared.Run(testsThat(func() int {
 		servers = shared.Servers(t)
 		require.Equal(t, servers, shared.Servers(t))
-		_, _ = zooKeeperClient(t, servers...)
+		zooKeeperClient(t, servers...)
 		return 3
 	}))
 	require.Equal(t, 3, code)
