@@ -150,8 +150,8 @@ func (dc *decisionChecker) explainViolation(
 	if dc.isAllowed(g, c, e, now) {
 		return ""
 	}
-	for _, state := range dc.recentStates.find(g, e.Component, decisionOf(e.Data).Seen) {
-		if dc.isAllowed(g, state, e, now) {
+	for group, component := range dc.recentStates.find(g, c, decisionOf(e.Data).Seen) {
+		if dc.isAllowed(group, component, e, now) {
 			return ""
 		}
 	}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -30,8 +31,12 @@ type recentStates struct {
 type componentState struct {
 	group     string
 	version   uint64
-	before    uint64 // sequence of the record that may have changed it
-	component view.Component
+	before    uint64         // sequence of the record that may have changed it
+	component view.Component // without a name if the record concerns the group's observers
+
+	unobserved []view.Interruption // of the group
+	term       view.Term           // memory for the component's pointers
+	vacancy    view.Vacancy
 }
 
 // add keeps the component's state before a record that may change it without
@@ -42,10 +47,22 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	default:
 		return
 	}
-	if g == nil || g.Components[r.Event.Component] == nil {
-		return
+	switch d, isWatch := r.Event.Data.(*journal.Watch); {
+	case g == nil:
+	case g.Components[r.Event.Component] != nil:
+		rs.save(g, g.Components[r.Event.Component], r.Sequence)
+	case isWatch && r.Event.Component == "":
+		rs.save(g, &view.Component{}, r.Sequence)
+		for _, c := range g.Components {
+			// A gap resets the target in all components. Those at rest await no decision, and would flood the buffer.
+			if t := c.Targets[d.Target]; t != nil && (t.State != view.InSync || !t.VacantSince.IsZero() || len(c.Alerts) > 0) {
+				rs.save(g, c, r.Sequence)
+			}
+		}
 	}
+}
 
+func (rs *recentStates) save(g *view.Group, c *view.Component, before uint64) {
 	if len(rs.states) < maxRecentStates {
 		rs.states = append(rs.states, componentState{})
 	}
@@ -53,16 +70,21 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
 
 	state.group = g.Name
-	state.version, state.before = g.Version, r.Sequence
-	copyComponent(&state.component, g.Components[r.Event.Component])
+	state.version, state.before = g.Version, before
+	state.unobserved = append(state.unobserved[:0], g.Unobserved...)
+	state.copyComponent(c)
 }
 
-// copyComponent copies src to dst, reusing the memory of dst. The targets and
-// the handover, which the view modifies in place, are copied deeply.
-func copyComponent(dst, src *view.Component) {
+// copyComponent reuses the state's memory. The term, the targets and the
+// handover, which the view modifies in place, are copied deeply.
+func (s *componentState) copyComponent(src *view.Component) {
+	dst := &s.component
 	targets, handover := dst.Targets, dst.Handover
 	*dst = *src
 
+	if src.Term != nil {
+		s.term, dst.Term = *src.Term, &s.term
+	}
 	if src.Targets != nil {
 		dst.Targets = copyTargets(targets, src.Targets)
 	}
@@ -73,6 +95,10 @@ func copyComponent(dst, src *view.Component) {
 		*handover = *src.Handover
 		handover.Stopping = slices.Clone(src.Handover.Stopping)
 		handover.Overlaps = slices.Clone(src.Handover.Overlaps)
+		handover.Interruptions = slices.Clone(src.Handover.Interruptions)
+		if handover.Vacancy != nil {
+			s.vacancy, handover.Vacancy = *handover.Vacancy, &s.vacancy
+		}
 		dst.Handover = handover
 	}
 }
@@ -100,18 +126,26 @@ func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
 	return dst
 }
 
-// find returns the saved states of a component, newest first, since the last
+// find returns the saved states of a component and its group, newest first, since the last
 // record that raised the group's version or, in a batch, the one that it has seen.
 // A decision that is still valid may have been made on any of them.
-func (rs *recentStates) find(g *view.Group, component string, seen uint64) []*view.Component {
-	var matches []*view.Component
-	newest := rs.nextWriteIndex + len(rs.states) - 1
-	for age := range rs.states {
-		state := &rs.states[(newest-age)%len(rs.states)]
-		isCurrent := state.version == g.Version || (seen != 0 && state.before > seen)
-		if state.group == g.Name && isCurrent && state.component.Name == component {
-			matches = append(matches, &state.component)
+func (rs *recentStates) find(g *view.Group, c *view.Component, seen uint64) iter.Seq2[*view.Group, *view.Component] {
+	return func(yield func(*view.Group, *view.Component) bool) {
+		group, component := *g, c
+		newest := rs.nextWriteIndex + len(rs.states) - 1
+		for age := range rs.states {
+			state := &rs.states[(newest-age)%len(rs.states)]
+			isCurrent := state.version == g.Version || (seen != 0 && state.before > seen)
+			isOwn := c != nil && state.component.Name == c.Name
+			if state.group != g.Name || !isCurrent || (!isOwn && state.component.Name != "") {
+				continue
+			}
+			if group.Unobserved = state.unobserved; isOwn {
+				component = &state.component
+			}
+			if !yield(&group, component) {
+				return
+			}
 		}
 	}
-	return matches
 }

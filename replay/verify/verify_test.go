@@ -326,6 +326,30 @@ func TestDecisionOnOlderView(t *testing.T) {
 	require.Contains(t, found[0], "decision: no rule")
 }
 
+// A note on a whole group may be stored just before a decision that was made without it, as after a restart.
+func TestDecisionBehindANoteOnItsGroup(t *testing.T) {
+	records := runScenario(t, `
+policy: {authority: backend}
+steps:
+  - write: {target: cm, component: rest, entry: {session: S1, address: a1}, by: jm-1, holder: jm-1}
+  - silent: jm-1
+  - advance: 1m
+`)
+	for kind, note := range map[string]*journal.Watch{
+		"revoke": {Target: "cm", Gap: true},
+		"alert":  {Target: "kubernetes", Gap: true, Since: records[0].Time},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			i := slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == kind })
+			raced := slices.Clone(records[:i]).add(t,
+				journal.Event{ID: "note", Source: "observer/one/k8s", Group: groupOf(records), Data: note}, records[i].Event)
+			raced[i].Time, raced[i+1].Time = records[i].Time, records[i].Time
+			_, found := verifyJournal(t, raced)
+			require.Empty(t, found)
+		})
+	}
+}
+
 func TestRecordsByWrongProjector(t *testing.T) {
 	records := runScenario(t, externalElection)
 	name := groupOf(records)
