@@ -22,10 +22,17 @@ const (
 
 // Availability returns the state of a component by the journal, and the start of a downtime or of an unknown time.
 func (g *Group) Availability(c *Component) (state Availability, since time.Time) {
-	switch unknown, down := g.UnobservedSince(c), g.DownSince(c); {
-	case c.HasEnded():
-	case !unknown.IsZero():
+	if unknown := g.UnobservedSince(c); !unknown.IsZero() && !c.HasEnded() {
 		return NotKnown, unknown
+	}
+	return g.LastKnownAvailability(c)
+}
+
+// LastKnownAvailability is [Group.Availability] without the state NotKnown. A history needs it, because
+// an unknown time gets this state if a later record shows that the journal has missed nothing.
+func (g *Group) LastKnownAvailability(c *Component) (state Availability, since time.Time) {
+	switch down := g.DownSince(c); {
+	case c.HasEnded():
 	case !down.IsZero():
 		return Down, down
 	case g.isLed(c), g.hasObservedLeader(c):

@@ -36,8 +36,10 @@ const (
 // Downtime returns the newest downtime, or nil.
 func (r *Reader) Downtime() *Downtime {
 	g, c := r.Group, r.Component
-	if since := cmp.Or(unconfirmedSince(g, c), g.DownSince(c), r.Present.LapsedSince); !since.IsZero() {
-		return &Downtime{Period: view.Period{Since: since}, IsKnown: g.UnobservedSince(c).IsZero(), Delays: r.presentDelays()}
+	_, down := g.LastKnownAvailability(c)
+	if since := cmp.Or(unconfirmedSince(g, c), down, r.Present.LapsedSince); !since.IsZero() {
+		state, _ := g.Availability(c)
+		return &Downtime{Period: view.Period{Since: since}, IsKnown: state != view.NotKnown, Delays: r.presentDelays()}
 	}
 	if c.Term == nil || c.Term.Stopped != 0 {
 		return nil

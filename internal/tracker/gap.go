@@ -88,11 +88,12 @@ func newGap(s *Step, c *view.Component, since time.Time) *openGap {
 // rules only an alert shows that a lease has expired, and only while its term is open.
 func (t *Track) downSince(s *Step, c *view.Component) (since time.Time, isByAlert bool) {
 	var byAlert time.Time
+	_, since = s.Group.LastKnownAvailability(c)
 	switch {
 	case feature.FactualAlerts.In(s.Rules):
-		byAlert, since = unconfirmedSince(s.Group, c), s.Group.DownSince(c)
+		byAlert = unconfirmedSince(s.Group, c)
 	case feature.Downtime.In(s.Rules):
-		return s.Group.DownSince(c), false
+		return since, false
 	default:
 		byAlert, since = LeaseExpiredSince(s.Group, c), c.LeaderlessSince
 	}
@@ -149,7 +150,7 @@ func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 
 // updateWork ends or begins the time in which leaders work.
 func (t *Track) updateWork(s *Step, c *view.Component, endedGap *Period) {
-	switch isLed := c.Term != nil && c.Term.Stopped == 0 && t.gap == nil && !c.HasEnded() && !c.IsForgotten(); {
+	switch isLed := c.Term != nil && t.gap == nil && !c.IsForgotten() && s.holderWorks(c); {
 	case isLed && t.ledSince == 0:
 		t.ledSince = Nanos(c.LeaderlessUntil(s.Now))
 		if endedGap != nil && feature.FactualAlerts.In(s.Rules) {
@@ -159,6 +160,15 @@ func (t *Track) updateWork(s *Step, c *view.Component, endedGap *Period) {
 		t.addPeriod(s, Led, view.Period{Since: Time(t.ledSince), Until: t.workedUntil(s, c)}, nil)
 		t.ledSince = 0
 	}
+}
+
+// holderWorks reports whether an open term counts as led. Under older rules it does until a record stops it.
+func (s *Step) holderWorks(c *view.Component) bool {
+	if !feature.Availability.In(s.Rules) {
+		return c.Term.Stopped == 0 && !c.HasEnded()
+	}
+	state, _ := s.Group.LastKnownAvailability(c)
+	return state == view.Led
 }
 
 func (t *Track) workedUntil(s *Step, c *view.Component) time.Time {

@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
 )
 
 // downtime is that of one component in the journal, with the part that the other policy would have avoided.
@@ -57,7 +58,7 @@ func (all downtimes) follow(s *tracker.Step) {
 			d.credit(group, *gap)
 			d.recorded += d.track.Downtime(group, d.track.Settle())
 		}
-		if s.Group.DownSince(c).IsZero() {
+		if state, _ := s.Group.LastKnownAvailability(c); state != view.Down {
 			d.ledFrom = [2]time.Time{}
 		}
 	}
