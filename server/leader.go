@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -126,7 +127,7 @@ func candidateState(leader *api.Leader, candidate string) string {
 // requestedLeader returns the leader of the component in the request's path, or a 404 if
 // the component does not exist.
 func requestedLeader(vr *history.Moment, r *http.Request) (leader *api.Leader, err error) {
-	vr.Read(func(v *view.View, _ time.Time, live view.Liveness) {
+	vr.Read(func(v *view.View, now time.Time, live view.Liveness) {
 		g, c, notFound := findComponent(v, r)
 		if notFound != nil {
 			err = notFound
@@ -136,6 +137,9 @@ func requestedLeader(vr *history.Moment, r *http.Request) (leader *api.Leader, e
 		leader.Sequence, leader.AsOf = vr.NewestRecord, vr.AsOf
 		if leader.State == service.LeaderConfirmed {
 			leader.LastHeard = g.LastHeard(c, live)
+			if state, since := tracker.PresentOf(g, c, live, now).Availability(g, c); state == view.NotKnown {
+				leader.State, leader.LastHeard = service.LeaderUnknown, since
+			}
 		}
 	})
 	return leader, err

@@ -24,18 +24,20 @@ const (
 	LeaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
 )
 
-// CurrentLeader returns the leader of a component. Its state is lapsed if the
-// holder's lease has expired, and unknown if the election is not observed or the holder is silent.
+// CurrentLeader returns the leader of a component. Its state is lapsed if the holder's lease or lock
+// has expired, and unknown if the election is not observed or the holder is silent.
 func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
 	leader := leaderOf(g, c)
-	if leader.State == LeaderConfirmed && LeaseExpired(g, c, live) {
-		leader.State = LeaderLapsed
-	}
-	if (c.FromObserver() || c.IsFromBackup()) && !g.UnobservedSince(c).IsZero() {
+	switch state, since := g.Availability(c); {
+	case state == view.NotKnown && (c.FromObserver() || c.IsFromBackup()):
 		leader.State = LeaderUnknown
-	}
-	if leader.State == LeaderConfirmed && c.IsSilent() {
-		leader.State, leader.LastHeard = LeaderUnknown, c.OpenInterruption().Since
+	case leader.State != LeaderConfirmed:
+	case state == view.Down && c.Vacancy().End == journal.EndLapsed, LeaseExpired(g, c, live):
+		leader.State = LeaderLapsed
+	case state == view.NotKnown: // the holder has reported its term, and with LastHeard it keeps its traffic
+		leader.State, leader.LastHeard = LeaderUnknown, since
+	case state != view.Led && !leader.Released && leader.Ready != "false": // either field already says that the holder does not work
+		leader.State = LeaderWithdrawn
 	}
 	return leader
 }
