@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/google/uuid"
@@ -66,7 +67,7 @@ type replica struct {
 type replicas map[*pod]*replica
 
 func (l *life) route(name string) string {
-	return "/v1/groups/" + l.group + "/components/" + l.component + "/" + name
+	return "/v1/groups/" + l.group + "/components/" + url.PathEscape(l.component) + "/" + name
 }
 
 func (replicas) configure(*life) {}

@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/query"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -99,6 +101,18 @@ func (l *life) judgeThePager() {
 	}
 }
 
+// judgeTheRoute holds the answer that clients act on against the state that operators see.
+func (l *life) judgeTheRoute() {
+	var list struct{ Groups []api.GroupRow }
+	var leader api.Leader
+	virtual.Advance(0)
+	if l.request("/v1/groups?ended=true&group="+l.group, nil, &list) {
+		state := list.Groups[0].Components[0].Availability
+		isNamed := l.request(l.route("leader"), nil, &leader) && leader.State == "confirmed" && !leader.Released
+		l.expect(!isNamed || state == "led", "the route names a leader, but the state is %q", state)
+	}
+}
+
 func (l *life) judgeTheCalm() {
 	r := l.run("check", l.group)
 	l.expect(r.code == 0 && len(l.pager.alerts(l.group)) == 0, "findings remain: %v, %s", l.pager.alerts(l.group), r.out)
@@ -120,7 +134,8 @@ func (s *site) judgeThePast(random *rand.Rand) {
 		from := random.IntN(end)
 		s.judgeRange(from, min(from+1+random.IntN(longest), end))
 	}
-	s.must("verify")
+	r := s.run("verify")
+	require.Zero(s.t, r.code, r.out)
 }
 
 // judgeAnswer takes the name of a leader, "down", "unknown", or "" if no leader was wanted.
@@ -136,10 +151,10 @@ func (l *life) judgeAnswer(source string, second int, state string) {
 		isEarly := l.count(second, second+early, moment.isDown) > 0 && l.count(second-interval, second+early, moment.isAway) > 0
 		isTrue = func(m moment) bool { return m.isDown() || isEarly }
 	case "unknown":
-		// A Lease lapses only after its lifetime, which begins anew when journald returns. Only then is its workload read.
+		// The lapse of a Lease ends the doubt about its holder, but an outage of journald makes the wait for it begin anew.
 		_, isLease := l.connection.(*byLease)
-		awaitsLapse := isLease && l.count(second-lockLife-interval, second+lockLife+interval, moment.isAway) > 0
-		isTrue = func(m moment) bool { return m.isAway() || m.isDown() || (awaitsLapse && !m.isLed()) }
+		isSettled := isLease && l.count(second-lockLife-interval, second+lockLife+interval, moment.isAway) == 0
+		isTrue = func(m moment) bool { return m.isAway() || (m.lacksReports && !isSettled) }
 	case "":
 		isTrue = func(m moment) bool { return !m.isPromised || second < interval }
 	}

@@ -41,22 +41,49 @@ func TestLives(t *testing.T) {
 	}
 }
 
-// A leader dies shortly before an outage of journald, during it, or just after it, while others have died earlier (rule Outage).
-func TestDeathsAroundAnOutage(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		s := newSite(t, 1)
-		for _, kind := range slices.Sorted(maps.Keys(connections)) {
-			for _, diesAt := range []int{80, 88, 98, 105, 128} {
-				s.addLife(kind, func(l *life) {
-					l.start()
-					l.pass(diesAt - l.now())
-					l.kill(l.pods[0])
-					l.settle()
-				})
+// A leader is lost shortly before an outage of journald, during it, or just after it, while others were lost earlier (rule Outage).
+func TestLossesAroundAnOutage(t *testing.T) {
+	for _, loss := range losses {
+		virtual.Run(t, loss.name, func(t *testing.T) {
+			s := newSite(t, 1)
+			for _, kind := range slices.Sorted(maps.Keys(connections)) {
+				for _, second := range []int{80, 88, 96, 98, 105, 128} {
+					s.addLife(kind, func(l *life) {
+						l.start()
+						l.pass(second - l.now())
+						loss.play(l)
+						l.settle()
+					})
+				}
 			}
-		}
-		s.playLives(func(now int, _ *rand.Rand) (from, until int) { return 10*now + 100, 10*now + 125 })
-	})
+			s.playLives(func(now int, _ *rand.Rand) (from, until int) { return 10*now + 100, 10*now + 125 })
+		})
+	}
+}
+
+var losses = []episode{
+	{"a death", func(l *life) { l.kill(l.pods[0]) }},
+	{"a term with a single report", func(l *life) {
+		l.scaleToOne()
+		l.start()
+		l.stop(l.pods[0])
+		l.pass(interval - 1)
+		l.stop(l.pods[0])
+		l.pass(3 * interval)
+		l.start()
+	}},
+	{"a stop and a late start", func(l *life) {
+		l.forEachPod(func(p *pod) { p.hasGivenUp = true })
+		l.release()
+		l.pass(12)
+		l.start()
+	}},
+	{"an uninstall without a goodbye", func(l *life) {
+		l.end, l.isEndUnannounced = "uninstalled", true
+		l.forEachPod(l.kill)
+		l.awaitNotice(noticedWithin)
+		l.install()
+	}},
 }
 
 // live plays the story, and calls awaitSecond to let time pass.
@@ -193,7 +220,7 @@ func (l *life) settle() {
 func (l *life) rest() {
 	if l.awaitNotice(noticedWithin); l.isEndUnannounced {
 		l.must("forget", l.subject())
-		l.isEndUnannounced = false
+		l.isEndUnannounced, l.lacksReports = false, false
 	} else {
 		l.pass(10 * staleAfter)
 	}

@@ -41,6 +41,8 @@ type moment struct {
 	isWanted   bool   // or nobody has told journald otherwise
 	isUp       bool   // journald
 	isPromised bool   // a page, if nobody leads
+
+	lacksReports bool // the last holder has gone without a word, and nobody works in its place
 }
 
 // life is a service with one election.
@@ -63,6 +65,7 @@ type life struct {
 	started          int
 	end              string // how the service has ended; empty while it should run
 	isEndUnannounced bool
+	lacksReports     bool
 
 	isManaged bool // the connection sets holder, and there is no lock
 	holder    *pod
@@ -86,8 +89,9 @@ func (l *life) pass(seconds int) {
 
 		m := moment{isWanted: l.end == "" || l.isEndUnannounced, isPromised: l.end == "", isUp: l.journald != nil}
 		if l.holder != nil && !l.holder.cannotStart {
-			m.leader = l.holder.name
+			m.leader, l.lacksReports = l.holder.name, false
 		}
+		m.lacksReports = l.lacksReports
 		if l.now() > 0 && m.leader != l.truth[l.now()-1].leader {
 			l.note("the leader is %q", m.leader)
 		}
@@ -95,6 +99,9 @@ func (l *life) pass(seconds int) {
 			l.truth = append(l.truth, m)
 		}
 		l.judgeThePager()
+		if !m.isLed() && l.now() > interval && l.now()%(2*interval) == 0 {
+			l.judgeTheRoute()
+		}
 	}
 }
 
@@ -147,8 +154,8 @@ func (l *life) replace(p *pod) {
 }
 
 func (l *life) stop(p *pod) {
-	if !l.sayGoodbye(l, p) && l.end != "" {
-		l.isEndUnannounced = true
+	if !l.sayGoodbye(l, p) {
+		l.isEndUnannounced, l.lacksReports = l.end != "", l.lacksReports || l.holder == p
 	}
 	if l.holder == p {
 		l.release()
@@ -159,6 +166,6 @@ func (l *life) stop(p *pod) {
 func (l *life) kill(p *pod) {
 	l.pods = slices.DeleteFunc(l.pods, func(other *pod) bool { return other == p })
 	if l.holder == p {
-		l.holder, l.freeAt = nil, l.now()+lockLife
+		l.holder, l.freeAt, l.lacksReports = nil, l.now()+lockLife, true
 	}
 }
