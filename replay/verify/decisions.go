@@ -150,8 +150,8 @@ func (dc *decisionChecker) explainViolation(
 	if dc.isAllowed(g, c, e, now) {
 		return ""
 	}
-	for group, component := range dc.recentStates.find(g, c, decisionOf(e.Data).Seen) {
-		if dc.isAllowed(group, component, e, now) {
+	for range dc.recentStates.rewind(g, c, decisionOf(e.Data).Seen) {
+		if dc.isAllowed(g, c, e, now) {
 			return ""
 		}
 	}

@@ -32,9 +32,10 @@ type componentState struct {
 	group     string
 	version   uint64
 	before    uint64         // sequence of the record that may have changed it
-	component view.Component // without a name if the record concerns the group's observers
+	component view.Component // without a name if the record concerns the whole group
 
 	unobserved []view.Interruption // of the group
+	candidate  *view.Candidate     // whose absence the record notes, or nil
 	term       view.Term           // memory for the component's pointers
 	vacancy    view.Vacancy
 }
@@ -51,6 +52,8 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	case g == nil:
 	case g.Components[r.Event.Component] != nil:
 		rs.save(g, g.Components[r.Event.Component], r.Sequence)
+	case isWatch && d.Absence != nil && g.Candidates[d.Absence.Candidate] != nil:
+		rs.save(g, &view.Component{}, r.Sequence).candidate = new(*g.Candidates[d.Absence.Candidate])
 	case isWatch && r.Event.Component == "":
 		rs.save(g, &view.Component{}, r.Sequence)
 		for _, c := range g.Components {
@@ -62,17 +65,18 @@ func (rs *recentStates) add(g *view.Group, r *journal.Record) {
 	}
 }
 
-func (rs *recentStates) save(g *view.Group, c *view.Component, before uint64) {
+func (rs *recentStates) save(g *view.Group, c *view.Component, before uint64) *componentState {
 	if len(rs.states) < maxRecentStates {
 		rs.states = append(rs.states, componentState{})
 	}
 	state := &rs.states[rs.nextWriteIndex]
 	rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
 
-	state.group = g.Name
+	state.group, state.candidate = g.Name, nil
 	state.version, state.before = g.Version, before
 	state.unobserved = append(state.unobserved[:0], g.Unobserved...)
 	state.copyComponent(c)
+	return state
 }
 
 // copyComponent reuses the state's memory. The term, the targets and the
@@ -126,26 +130,47 @@ func copyTargets(dst, src map[string]*view.Target) map[string]*view.Target {
 	return dst
 }
 
-// find returns the saved states of a component and its group, newest first, since the last
-// record that raised the group's version or, in a batch, the one that it has seen.
-// A decision that is still valid may have been made on any of them.
-func (rs *recentStates) find(g *view.Group, c *view.Component, seen uint64) iter.Seq2[*view.Group, *view.Component] {
-	return func(yield func(*view.Group, *view.Component) bool) {
-		group, component := *g, c
+// rewind undoes the records that a valid decision may not have seen, newest first, and yields after each. They are
+// those since the last one that raised the group's version or, in a batch, since the one that the decision has seen.
+// c is nil for a decision on the group. The view is restored when the loop ends.
+func (rs *recentStates) rewind(g *view.Group, c *view.Component, seen uint64) iter.Seq[*componentState] {
+	return func(yield func(*componentState) bool) {
+		var undone []*componentState
 		newest := rs.nextWriteIndex + len(rs.states) - 1
 		for age := range rs.states {
 			state := &rs.states[(newest-age)%len(rs.states)]
-			isCurrent := state.version == g.Version || (seen != 0 && state.before > seen)
-			isOwn := c != nil && state.component.Name == c.Name
-			if state.group != g.Name || !isCurrent || (!isOwn && state.component.Name != "") {
+			if !state.mayBeInputOf(g, c, seen) {
 				continue
 			}
-			if group.Unobserved = state.unobserved; isOwn {
-				component = &state.component
-			}
-			if !yield(&group, component) {
-				return
+			state.swap(g)
+			if undone = append(undone, state); !yield(state) {
+				break
 			}
 		}
+		for _, state := range slices.Backward(undone) {
+			state.swap(g)
+		}
+	}
+}
+
+func (s *componentState) mayBeInputOf(g *view.Group, c *view.Component, seen uint64) bool {
+	if s.group != g.Name {
+		return false
+	}
+	if name := s.component.Name; name != "" && (c == nil || name != c.Name) {
+		return c == nil && s.version == g.Version // a group's rules read all components
+	}
+	return s.version == g.Version || (seen != 0 && s.before > seen)
+}
+
+// swap exchanges the saved state with that of the view.
+func (s *componentState) swap(g *view.Group) {
+	g.Unobserved, s.unobserved = s.unobserved, g.Unobserved
+	if c := g.Components[s.component.Name]; c != nil {
+		*c, s.component = s.component, *c
+	}
+	if s.candidate != nil && g.Candidates[s.candidate.Name] != nil {
+		k := g.Candidates[s.candidate.Name]
+		k.Absence, s.candidate.Absence = s.candidate.Absence, k.Absence
 	}
 }

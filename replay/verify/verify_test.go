@@ -326,25 +326,37 @@ func TestDecisionOnOlderView(t *testing.T) {
 	require.Contains(t, found[0], "decision: no rule")
 }
 
-// A note on a whole group may be stored just before a decision that was made without it, as after a restart.
-func TestDecisionBehindANoteOnItsGroup(t *testing.T) {
-	records := runScenario(t, `
+// A note voids no decision, so it may be stored just before one that was made without it, as after a restart.
+func TestDecisionBehindANote(t *testing.T) {
+	crash := runScenario(t, `
 policy: {authority: backend}
 steps:
   - write: {target: cm, component: rest, entry: {session: S1, address: a1}, by: jm-1, holder: jm-1}
   - silent: jm-1
   - advance: 1m
 `)
-	for kind, note := range map[string]*journal.Watch{
-		"revoke": {Target: "cm", Gap: true},
-		"alert":  {Target: "kubernetes", Gap: true, Since: records[0].Time},
+	lostStandby := runScenario(t, managedElection+"  - silent: jm-2\n  - advance: 5m\n")
+	since := crash[0].Time
+	departure := &journal.Absence{Candidate: "jm-2", Since: since, Departed: true}
+	departure.Incarnation = viewOf(lostStandby).Group(groupOf(lostStandby)).Candidates["jm-2"].Incarnation
+	for name, race := range map[string]struct {
+		records             testJournal
+		decision, component string
+		note                journal.Watch
+	}{
+		"a gap":           {crash, "revoke", "", journal.Watch{Target: "cm"}},
+		"an interruption": {crash, "alert", "", journal.Watch{Target: "kubernetes", Since: since}},
+		"a departure":     {lostStandby, "alert", "", journal.Watch{Target: "heartbeats", Absence: departure}},
+		"a silent leader": {lostStandby, "alert", "rest", journal.Watch{Target: "heartbeats", Since: since, Reason: "it is silent"}},
 	} {
-		t.Run(kind, func(t *testing.T) {
-			i := slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == kind })
-			raced := slices.Clone(records[:i]).add(t,
-				journal.Event{ID: "note", Source: "observer/one/k8s", Group: groupOf(records), Data: note}, records[i].Event)
-			raced[i].Time, raced[i+1].Time = records[i].Time, records[i].Time
-			_, found := verifyJournal(t, raced)
+		t.Run(name, func(t *testing.T) {
+			i := slices.IndexFunc(race.records, func(r journal.Record) bool { return r.Event.Data.Kind() == race.decision })
+			decision := race.records[i]
+			race.note.Gap = true
+			note := journal.Event{ID: "note", Source: decision.Event.Source, Group: decision.Event.Group, Component: race.component, Data: &race.note}
+			raced := slices.Clone(race.records[:i]).add(t, note, decision.Event)
+			raced[i].Time, raced[i+1].Time = decision.Time, decision.Time
+			_, found := verifyJournal(t, raced.add(t, newCheckpoint(raced)))
 			require.Empty(t, found)
 		})
 	}
