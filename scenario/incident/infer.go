@@ -93,6 +93,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 		if holder := expiredLockHolder(g, r.Event.Component, d); holder != "" {
 			inf.stopLockHolderHeartbeats(i, holder, r.Time.Add(-lockDuration))
 		}
+		inf.inferFromAbsence(i, d.Absence)
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
 			inf.inferFromNoLeader(i, r, d, v)
@@ -122,6 +123,17 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 			delete(inf.silentCandidates, d.Candidate) // the candidate has restarted
 		}
 		inf.endSilence(i, d.Candidate)
+	}
+}
+
+// inferFromAbsence takes the note in record i, which may be nil.
+func (inf *faultInference) inferFromAbsence(i int, d *journal.Absence) {
+	switch {
+	case d == nil:
+	case d.Since.IsZero():
+		inf.endSilence(i, d.Candidate)
+	default:
+		inf.addSilence(i, d.Candidate, laterTime(d.Since, inf.lastReportTime(i, d.Candidate)))
 	}
 }
 

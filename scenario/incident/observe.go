@@ -26,7 +26,7 @@ func (t *translator) translateObservation(i int, d *journal.Watch) (consumed int
 	state := t.targetStates[d.Target]
 	isObservedLock := state == nil && r.Event.Source == journal.RoleObserver.Source(d.Target)
 	if d.Absence != nil {
-		t.noteOmission("the absence of %s, which a scenario notes only with lapses: true", d.Absence.Candidate)
+		t.plan.notesLapses = true // the run then notes the absence itself
 		return 0
 	}
 	if watchkind.Of(d).IsPeriod() || isObservedLock {

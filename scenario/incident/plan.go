@@ -61,6 +61,7 @@ type plan struct {
 	name, description string
 	policy            policy.Policy
 	targets           []journal.Target
+	notesLapses       bool
 	steps             []step
 	omissionNotes     []string // records and details that are missing in the scenario
 }
@@ -81,6 +82,9 @@ func (p *plan) toYAML() []byte {
 	fmt.Fprintf(&b, "about: %s\n", quoteIfNeeded(p.description))
 	if rules := nonDefaultPolicy(p.policy); len(rules) > 0 {
 		fmt.Fprintf(&b, "policy: %s\n", formatInlineYAML(rules))
+	}
+	if p.notesLapses {
+		b.WriteString("lapses: true\n")
 	}
 	if len(p.targets) > 0 {
 		var targets yamlMap
