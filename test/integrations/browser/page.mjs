@@ -274,7 +274,8 @@ await step(page, "outages are shown, and end by themselves", async () => {
     await (fault ? proxy.disconnect() : proxy.stop());
     await has(text);
     if (!fault) await check(page, "outage");
-    await publish([{ kind: "grant", group: "odd", component: "c0", candidate: "missed-" + i, session: "m" + i }]);
+    const term = { group: "odd", component: "c0", candidate: "missed-" + i, session: "m" + i };
+    await publish([{ kind: "grant", ...term }, { kind: "confirm", ...term, address: "new:80" }]);
     proxy.fault = undefined;
     if (!fault) await proxy.start(proxy.port);
     await has("missed-" + i, page.getByRole("table"));
