@@ -61,6 +61,24 @@ func TestLossesAroundAnOutage(t *testing.T) {
 	}
 }
 
+// After a restart of journald, a dead leader can be unknown while its lease still runs.
+func TestRouteAfterADeathAroundARestart(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newSite(t, 1)
+		for second := 98; second <= 108; second++ {
+			s.addLife("campaign", func(l *life) {
+				l.pass(second - l.now())
+				l.forEachPod(l.kill)
+				for range 2 * lockLife {
+					l.pass(1)
+					l.judgeTheRoute()
+				}
+			})
+		}
+		s.playLives(func(now int, _ *rand.Rand) (from, until int) { return 10*now + 100, 10*now + 104 })
+	})
+}
+
 var losses = []episode{
 	{"a death", func(l *life) { l.kill(l.pods[0]) }},
 	{"a term with a single report", func(l *life) {
