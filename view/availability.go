@@ -183,7 +183,9 @@ func (g *Group) unwantedSince(c *Component) time.Time {
 // endUnwantedElection ends an election that nobody has taken up again (rules ElectionEnd and Goodbye).
 func (d *decider) endUnwantedElection() {
 	g, c, v := d.group, d.component, d.component.vacancy()
-	if c.Leader() == nil || !g.UnobservedSince(c).IsZero() {
+	// A leave keeps an external term open, and may be that of an agent whose service goes on leading.
+	mayWork := c.Term != nil && !c.Term.Released && !d.isAudit
+	if c.Leader() == nil || mayWork || !g.UnobservedSince(c).IsZero() {
 		return
 	}
 	reason, due := "its last holder has finished", v.RecordedAt.Add(time.Duration(g.Policy.LeaderlessAfter))

@@ -165,6 +165,10 @@ type decider struct {
 	liveness  Liveness
 	delay     time.Duration // of the rule that is being applied
 
+	// isAudit also allows what a released version has decided under the same
+	// rules, and this one refrains from. Its journals must still verify.
+	isAudit bool
+
 	// The decision that a rule has made, as in Proposal. decidedEvents is nil
 	// until a rule has decided.
 	decidedEvents                 []journal.Data
@@ -205,7 +209,7 @@ func (g *Group) Proposals(c *Component, now time.Time, live Liveness) []Proposal
 
 	var proposals []Proposal
 	for i := range rules {
-		d := decider{group: g, component: c, now: now, liveness: live}
+		d := decider{group: g, component: c, now: now, liveness: live, isAudit: true}
 		d.applyRule(&rules[i])
 		if d.decidedEvents != nil {
 			proposals = append(proposals, *d.proposal())
