@@ -253,7 +253,7 @@ func (d *decider) isEligible(k *Candidate) bool { return !k.Excluded && d.isAliv
 // isAliveWithOldWorkStopped reports whether a candidate is alive, and has
 // stopped the work of its earlier terms.
 func (d *decider) isAliveWithOldWorkStopped(k *Candidate) bool {
-	return d.isAlive(k) && !k.hasLostLease() && d.component.SkipReason(k) == "" &&
+	return d.isAlive(k) && !k.hasLostLease() && !d.skips(k) &&
 		d.deadlinePassed(d.component.formerLeaderStopDeadline(d.group, k))
 }
 

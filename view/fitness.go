@@ -58,7 +58,7 @@ func (g *Group) isAvailableWithoutHealthChecks(k *Candidate) bool {
 // enough for it to take over, ok is false.
 func (g *Group) earliestAvailableTime(c *Component, k *Candidate) (from time.Time, ok bool) {
 	isYielding := c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
-	if isYielding || c.SkipReason(k) != "" || !g.takesPartInElection(c, k) {
+	if isYielding || c.job().skipReason(k) != "" || !g.takesPartInElection(c, k) {
 		return time.Time{}, false
 	}
 

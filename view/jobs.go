@@ -127,17 +127,59 @@ func (c *Component) job() *jobState {
 
 // SkipReason tells why a candidate will not run a job, or returns "".
 func (c *Component) SkipReason(k *Candidate) string {
-	if k.Tick == nil || c.job().isDue(*k.Tick) {
+	if k.Tick == nil {
 		return ""
 	}
-	return AlreadyRun + c.job().Candidate + " started it at " + formatTime(c.job().Began)
+	return cmp.Or(c.runBeforeEnd(), c.job()).skipReason(k)
+}
+
+func (j *jobState) skipReason(k *Candidate) string {
+	if k.Tick == nil || j.isDue(*k.Tick) {
+		return ""
+	}
+	return AlreadyRun + j.Candidate + " started it at " + formatTime(j.Began)
+}
+
+// runBeforeEnd stands in for the state that the end of a job's election has erased, or returns nil. The last confirmed term
+// counts as the run of the period in which it began. Applying a record must not depend on that, since released versions don't.
+func (c *Component) runBeforeEnd() *jobState {
+	j, i := c.job(), c.Intent
+	if j != nil && (j.Confirmed != 0 || j.Latest != nil || j.Unstarted != "") {
+		return nil
+	}
+	if i == nil || i.Leader != nil || i.Ended {
+		return nil
+	}
+	run := func(candidate string, confirmed uint64, began time.Time) *jobState {
+		return &jobState{Candidate: candidate, Confirmed: confirmed, Began: began, Tick: tick{At: began}}
+	}
+	if t := c.Term; t != nil && t.Confirmed {
+		return run(t.Candidate, t.ConfirmedBy, t.Since)
+	}
+	for s := range c.EndedTerms {
+		if s.Ended == i.Sequence { // only the policy has removed the address
+			break
+		}
+		if s.Confirmed != 0 {
+			return run(s.Candidate, s.Confirmed, s.Period().Since)
+		}
+	}
+	return nil
+}
+
+// skips reports whether a candidate's tick gets no run.
+func (d *decider) skips(k *Candidate) bool {
+	if d.isAudit {
+		return d.component.job().skipReason(k) != ""
+	}
+	return d.component.SkipReason(k) != ""
 }
 
 // IsSkipTentative reports whether the run for which a candidate is skipped may prove not to
 // have started: its holder is not ready yet, or is this very process, which knows best.
 func (c *Component) IsSkipTentative(k *Candidate) bool {
 	j := c.job()
-	if c.SkipReason(k) == "" || j.Latest == nil || !j.Latest.Before.isDue(*k.Tick) {
+	if j.skipReason(k) == "" || j.Latest == nil || !j.Latest.Before.isDue(*k.Tick) {
 		return false
 	}
 	run, t := j.Latest, c.Term
@@ -160,7 +202,7 @@ func (f *recordApplier) namesakeRefusal(d *journal.Join) string {
 	}
 	var skip string
 	if c := f.group.Components[d.Components[0]]; c != nil {
-		skip = c.SkipReason(&Candidate{Tick: f.tickOf(d)})
+		skip = c.job().skipReason(&Candidate{Tick: f.tickOf(d)})
 	}
 	return cmp.Or(skip, "another process of this name holds a term")
 }

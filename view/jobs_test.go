@@ -180,3 +180,22 @@ func TestKilledStandbyDoesNotKeepAJobAService(t *testing.T) {
 	require.Empty(t, alertsAfter(run+"leave c finished; decide; join d job=true oncePer=1h; leave d"))
 	require.Equal(t, []string{"NoLeader"}, alertsAfter("alive b; health b pass; decide; confirm; leave b failed"), "it was only cut off")
 }
+
+func TestForgottenJobKeepsItsPeriod(t *testing.T) {
+	const (
+		ran    = "policy managed; join a job=true oncePer=24h; decide; confirm; leave a; decide; wait 5m; "
+		forget = `withdraw ends=true session="" actor=alice by=operator/alice; `
+		tick   = "join b job=true oncePer=24h"
+	)
+	requireDecisions(t, []decisionCase{
+		{"a tick of the same period", ran + forget + tick, ""},
+		{"after a second order", ran + forget + tick + "; leave b; " + forget + tick, ""},
+		{"one of the next period", ran + forget + "wait 24h; " + tick, "grant b"},
+		{"a repeat by hand", ran + forget + "join b job=true", "grant b"},
+		{"a service's term is no run", "policy managed onRevoke=clear; join a; decide; confirm; leave a; decide; " + tick, "grant b"},
+	})
+
+	s := playScript(t, ran+forget+tick)
+	require.Contains(t, s.web().SkipReason(s.group().Candidates["b"]), "a started it")
+	require.NotEmpty(t, s.group().Proposals(s.web(), s.Now, s.Live), "the grant that 0.5.0 makes must still verify")
+}
