@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	gozk "github.com/go-zookeeper/zk"
 	"github.com/google/uuid"
@@ -114,6 +115,7 @@ type writePlan struct {
 	needsWrite        bool
 	claim             *node // nil if the path is not claimed yet
 	formerFence       []any // deletes a fence that moves
+	directories       []any // creates those of the entry
 }
 
 // placesFence reports whether the fence is new, or moves into the claim.
@@ -273,7 +275,7 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 func (o *object) createParents(ctx context.Context, s *session, p *writePlan) error {
 	acl := s.acl
 	if p.createsEntry() {
-		if err := s.createParents(ctx, o.entryPath(), acl); err != nil {
+		if err := o.planDirectories(ctx, s, p); err != nil {
 			return err
 		}
 	}
@@ -284,6 +286,19 @@ func (o *object) createParents(ctx context.Context, s *session, p *writePlan) er
 		return err
 	}
 	return s.createParents(ctx, o.pathOf(p.fence), acl)
+}
+
+// planDirectories creates the directories that components share. Those of this component
+// go into the transaction, by which [object.entryDeletion] knows them for journald's.
+func (o *object) planDirectories(ctx context.Context, s *session, p *writePlan) error {
+	own := o.ownPaths()
+	for _, name := range own[1:] {
+		if stat, err := s.statAncestor(ctx, name); err != nil || stat != nil {
+			return wrapReadError(name, err)
+		}
+		p.directories = slices.Insert(p.directories, 0, any(&gozk.CreateRequest{Path: name, Acl: s.acl}))
+	}
+	return s.createParents(ctx, own[len(own)-1], s.acl)
 }
 
 // entryPath returns the path of the node that contains the entry.
@@ -301,7 +316,7 @@ func (o *object) entryPath() string {
 // just created that node. The response to it has the zxid of the write, by
 // which the watch recognizes the write later.
 func (o *object) transactionOps(p *writePlan, fenceData []byte, acl []gozk.ACL) []any {
-	var ops []any
+	ops := slices.Clone(p.directories)
 	entryPath := o.entryPath()
 
 	switch entry := p.baseVersion.entry; {

@@ -74,9 +74,13 @@ func (s *session) endWatchOfMissingNode(ctx context.Context, name string) error 
 	return err
 }
 
-// checkRemoved returns [projector.ErrShared] if the entry or the claim has stayed.
+// checkRemoved returns [projector.ErrShared] if the entry, a latch's own directory or the claim has stayed.
 func (o *object) checkRemoved(ctx context.Context, s *session) error {
-	for _, name := range []string{o.entryPath(), o.claimNodePath} {
+	own := o.entryPath()
+	if slices.Contains(o.ownPaths(), o.path) {
+		own = o.path
+	}
+	for _, name := range []string{own, o.claimNodePath} {
 		left, err := s.listChildren(ctx, name)
 		if err != nil {
 			return classifyReadError(err)
@@ -130,14 +134,26 @@ func (s *session) appendDeletion(ctx context.Context, ops []any, name string, ve
 	return append(ops, &gozk.DeleteRequest{Path: name, Version: version}), err
 }
 
-// entryDeletion returns the operations that delete the entry, and the directories that
-// are named after its component. It stops at one with somebody's data, child or ACL.
-func (o *object) entryDeletion(ctx context.Context, s *session, v *objectVersion) (ops []any, _ error) {
+// ownPaths returns the path of the entry and, from there upward, those of the directories that are named after its component.
+func (o *object) ownPaths() (names []string) {
 	shared := path.Dir(o.entryPath())
 	if prefix, _, ok := strings.Cut(o.target.spec.Path, componentPlaceholder); ok {
 		shared = path.Dir(o.target.client.chroot + prefix)
 	}
 	for name := o.entryPath(); name != shared; name = path.Dir(name) {
+		names = append(names, name)
+	}
+	return names
+}
+
+// entryDeletion returns the operations that delete the ownPaths. It stops at a node with somebody's data, child or ACL, and at
+// one that somebody else may have created. ZooKeeper keeps no creator, but journald's first write creates its nodes together with the claim.
+func (o *object) entryDeletion(ctx context.Context, s *session, v *objectVersion) (ops []any, _ error) {
+	claim, err := s.getNode(ctx, o.claimNodePath)
+	if err != nil || claim == nil {
+		return nil, err
+	}
+	for _, name := range o.ownPaths() {
 		n, err := s.getACL(ctx, name)
 		if err != nil {
 			return nil, err
@@ -146,8 +162,8 @@ func (o *object) entryDeletion(ctx context.Context, s *session, v *objectVersion
 			continue
 		}
 		isEntry := name == o.entryPath() && v.entry != nil && uint64(n.Mzxid) == v.entry.zxid
-		hasData := (n.DataLength > 0 && !isEntry) || n.EphemeralOwner != 0
-		if hasData || int(n.NumChildren) > min(len(ops), 1) || !slices.Equal(n.entries, s.acl) {
+		isForeign := uint64(n.Czxid) != claim.createdZxid || (n.DataLength > 0 && !isEntry)
+		if isForeign || int(n.NumChildren) > min(len(ops), 1) || !slices.Equal(n.entries, s.acl) {
 			break
 		}
 		ops = append(ops, &gozk.DeleteRequest{Path: name, Version: n.Version})

@@ -57,15 +57,20 @@ func TestRemovalSparesOthers(t *testing.T) {
 	w := newWorkspace(t)
 	target := w.target(zk.Flink, "/{component}")
 	w.create(w.base+"/data", "theirs", 0)
-	w.create(w.base+"/sibling/theirs", "", 0)
-	w.create(w.base+"/child/connection_info/theirs", "", 0)
-	for _, component := range []string{"data", "sibling", "child", "plain"} {
+	w.create(w.base+"/directory", "", 0)
+	w.create(w.base+"/entry/connection_info", "", 0)
+	later := map[string]string{"sibling": "/sibling/theirs", "child": "/child/connection_info/theirs"}
+	results := map[string]error{"child": projector.ErrShared, "entry": projector.ErrShared}
+	for _, component := range []string{"data", "directory", "entry", "sibling", "child", "plain"} {
 		w.push(target, owned("blue", document(5, component, leader("http://web-1"))))
+		if later[component] != "" {
+			w.create(w.base+later[component], "", 0)
+		}
 		ended := owned("blue", document(6, component, nil))
 		w.push(target, ended)
-		require.ErrorIs(t, target.(projector.Remover).Remove(t.Context(), ended), map[string]error{"child": projector.ErrShared}[component])
+		require.ErrorIs(t, target.(projector.Remover).Remove(t.Context(), ended), results[component])
 	}
 	left, _, err := w.direct.Children(w.base)
 	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"data", "sibling", "child"}, left)
+	require.ElementsMatch(t, []string{"data", "directory", "entry", "sibling", "child"}, left)
 }
