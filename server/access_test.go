@@ -263,6 +263,9 @@ func TestLeaderEndsTheJobsOfFormerLeaders(t *testing.T) {
 	m.expect(201, "web-1", events, fmt.Sprintf(grant, "cron", "web-1"))
 	m.expect(403, "web-2", events, fmt.Sprintf(end, "job-1"))
 	m.expect(201, "web-2", events, fmt.Sprintf(grant, "web", "web-2"))
+	m.expect(403, "web-2", events, fmt.Sprintf(end, "job-1"))
+	m.expect(201, "web-1", events, fmt.Sprintf(grant, "dispatcher", "web-1"))
+	m.expect(201, "web-2", events, fmt.Sprintf(grant, "dispatcher", "web-2"))
 	m.expect(201, "web-2", events, fmt.Sprintf(end, "job-1"))
 	m.expect(403, "web-2", events, fmt.Sprintf(end, "cron"))
 }

@@ -77,6 +77,9 @@ func (s *Service) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, er
 			decisionsOf(&result.Decided[i], result.Prospects)...)
 	}
 	s.refuseMistakesAndAdvise(e, preview)
+	if why := s.withdrawalRefusal(e, nil); why != "" && preview.Verdict != view.Invalid {
+		preview.Verdict, preview.Reason, preview.Decisions = view.Invalid, why, []api.Decision{}
+	}
 	return preview, nil
 }
 

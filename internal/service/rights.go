@@ -260,27 +260,32 @@ func (h *sessionHolders) ownership(ctx context.Context, id *access.Identity, eve
 		return candidate, err == nil, err
 	}
 	isOwn, err := h.mayRevoke(ctx, id, &events[i], events, candidate)
-	return candidate, isOwn || h.mayEndJob(id, &events[i]), err
+	if err == nil && !isOwn {
+		isOwn, err = h.mayEndJob(ctx, id, &events[i])
+	}
+	return candidate, isOwn, err
 }
 
-// mayEndJob reports whether a leader of an external election ends a job that a former leader has
-// left behind. The sender could end that job anyway, after a grant of its own.
-func (h *sessionHolders) mayEndJob(id *access.Identity, e *journal.Event) (may bool) {
+// mayEndJob reports whether a leader of an external election ends a job that a former leader has left behind.
+func (h *sessionHolders) mayEndJob(ctx context.Context, id *access.Identity, e *journal.Event) (may bool, _ error) {
 	withdraw, isWithdraw := e.Data.(*journal.Withdraw)
 	_, isRevoke := e.Data.(*journal.Revoke)
-	if isEnd := isRevoke || (isWithdraw && withdraw.Ends); !isEnd || !policy.IsTemporary(e.Component) {
-		return false
+	if isEnd := isRevoke || (isWithdraw && withdraw.Ends); !isEnd {
+		return false, nil
+	}
+	if err := h.catchUp(ctx); err != nil {
+		return false, err
 	}
 	h.service.opts.Projector.Read(func(v *view.View) {
 		g, job := v.Group(e.Group), v.Component(e.Group, e.Component)
-		if job == nil || job.HasCandidates() || g.Policy.Election == policy.Managed {
+		if job == nil || g.Policy.Election == policy.Managed {
 			return
 		}
 		for _, c := range g.Components {
-			may = may || (c.Term != nil && !policy.IsTemporary(c.Name) && id.MayBe(c.Term.Candidate))
+			may = may || (c.Term != nil && id.MayBe(c.Term.Candidate) && inheritsJob(c, job))
 		}
 	})
-	return may
+	return may, nil
 }
 
 // candidateOfEvent returns the candidate that an event is about, or "". The

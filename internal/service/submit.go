@@ -53,6 +53,9 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	if err := s.checkTestimonies(ctx, batch.Events); err != nil {
 		return nil, err
 	}
+	if err := s.checkWithdrawals(ctx, batch.Events); err != nil {
+		return nil, err
+	}
 	warnings := s.lockWarnings(batch.Events)
 	acks, err := s.appendEvents(ctx, batch)
 	for i := range acks {
