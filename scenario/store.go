@@ -102,7 +102,8 @@ func newMemoryObject() memoryObject {
 
 func (o memoryObject) Target() (projector.Target, error) { return o.target, nil }
 func (o memoryObject) Show(context.Context, string) (State, error) {
-	return State(o.target.Show()), nil
+	s := o.target.Show()
+	return State{Revision: s.Revision, Sequence: s.Sequence, Entries: s.Entries, Holder: s.Holder}, nil
 }
 func (o memoryObject) Close(context.Context) error { return nil }
 

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -16,6 +15,7 @@ import (
 type State struct {
 	Revision uint64
 	Sequence uint64 // the fence against older writes
+	Owner    string // the journal that the fence belongs to
 	Entries  map[string]*journal.LeaderInfo
 	Holder   string // of the lock on the object
 }
@@ -32,7 +32,7 @@ func (s *State) Set(component string, entry *journal.LeaderInfo) {
 // Observation returns a component as a reader of the object sees it.
 func (s *State) Observation(component string) projector.Observation {
 	return projector.Observation{
-		Component: component, Revision: s.Revision, Sequence: s.Sequence, Entry: s.Entries[component], Holder: s.Holder,
+		Component: component, Revision: s.Revision, Sequence: s.Sequence, Owner: s.Owner, Entry: s.Entries[component], Holder: s.Holder,
 	}
 }
 
@@ -43,6 +43,9 @@ func (s *State) Observation(component string) projector.Observation {
 type Target struct {
 	// Base is the revision before the first change.
 	Base uint64
+
+	// IsOwn makes it the object of a single component, which the cleanup may delete.
+	IsOwn bool
 
 	// Gate decides the fate of each write: it may delay it, skip it, or replace
 	// its result. If it is nil, writes happen at once.
@@ -118,8 +121,20 @@ func (t *Target) read() (s State, held <-chan struct{}, refusal error) {
 	return t.state, t.held, t.refusal
 }
 
-// PerComponent returns false, because one object shows all components.
-func (t *Target) PerComponent() bool { return false }
+// PerComponent returns [Target.IsOwn].
+func (t *Target) PerComponent() bool { return t.IsOwn }
+
+// Remove implements [projector.Remover].
+func (t *Target) Remove(_ context.Context, doc *projector.Document) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.state.Entries) > 0 || doc.Admit(t.state.Owner, t.state.Sequence) != nil {
+		return projector.ErrShared
+	}
+	t.changes++
+	t.state = State{}
+	return nil
+}
 
 // Push writes a document, if the object differs from it.
 func (t *Target) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
@@ -137,10 +152,12 @@ func (t *Target) Push(ctx context.Context, doc *projector.Document) (projector.R
 		return projector.Receipt{}, refusal
 	case doc.Guarded:
 		return t.reelect(ctx, was, doc)
-	case was.Sequence > doc.Sequence:
-		return projector.Receipt{Revision: was.Revision}, fmt.Errorf("%w: %d", projector.ErrSuperseded, was.Sequence)
-	case was.Revision != 0:
-		doc = doc.WithoutSettled(was.Sequence)
+	}
+	if err := doc.Admit(was.Owner, was.Sequence); err != nil {
+		return projector.Receipt{Revision: was.Revision}, err
+	}
+	if was.Revision != 0 {
+		doc = doc.For(was.Owner, was.Sequence)
 	}
 
 	var changed []string
@@ -149,7 +166,7 @@ func (t *Target) Push(ctx context.Context, doc *projector.Document) (projector.R
 			changed = append(changed, name)
 		}
 	}
-	if len(changed) == 0 && was.Sequence == doc.Sequence {
+	if len(changed) == 0 && was.Sequence == doc.Sequence && was.Owner == doc.Owner {
 		return projector.Receipt{Revision: was.Revision}, nil
 	}
 	slices.Sort(changed)
@@ -157,7 +174,7 @@ func (t *Target) Push(ctx context.Context, doc *projector.Document) (projector.R
 		for _, name := range changed {
 			s.Set(name, doc.Entries[name].Leader)
 		}
-		s.Sequence = doc.Sequence
+		s.Sequence, s.Owner = doc.Sequence, doc.Owner
 	})
 }
 
