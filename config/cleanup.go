@@ -6,9 +6,9 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Cleanup deletes the Leases, ConfigMaps and znodes that journald has created for an election that has ended.
+// Cleanup deletes the Leases, ConfigMaps and znodes that journald has created for a forgotten election or a finished Flink job.
 type Cleanup struct {
-	// After is the time for which the objects of an ended election stay, at least 1m, or 0 to keep them.
+	// After is the time for which the objects of a forgotten election or a finished Flink job stay, at least 1m, or 0 to keep them.
 	After policy.Duration `json:"after"`
 }
 

@@ -78,7 +78,8 @@ type Config struct {
 	// The default is 20 s. At most 40 objects are read in that time, and 40 keys of the bucket.
 	CompareEvery time.Duration
 
-	// RemoveAfter is the time after which the objects of an ended election are removed. 0 keeps them.
+	// RemoveAfter is the time after which the objects of a forgotten election or a finished Flink job are
+	// removed. 0 keeps them. For those from before a takeover, Log must have the method Read of package natslog.
 	RemoveAfter time.Duration
 
 	// Observers find elections of other systems. They run while this

@@ -152,6 +152,9 @@ type Core struct {
 	scansBucket bool // a Projector does, after each takeover
 	isNewsFirst bool // Poll decides nothing yet, and examines the components in portions between its writes
 
+	reviewsWithdrawals bool                   // a Projector does
+	withdrawals        map[uint64]*withdrawal // by sequence
+
 	// Batches of events that are not in the journal yet, or not applied.
 	nextID            uint64                  // last ID given to a batch or push
 	newBatches        []Batch                 // batches that the next Poll returns
@@ -240,6 +243,8 @@ func (c *Core) reset() {
 		discovers:           c.discovers,
 		scansBucket:         c.scansBucket,
 		withoutFile:         c.withoutFile,
+		reviewsWithdrawals:  c.reviewsWithdrawals,
+		withdrawals:         map[uint64]*withdrawal{},
 		nextID:              c.nextID,
 		pendingBatches:      map[uint64]pendingBatch{},
 		storedBatches:       map[uint64]uint64{},
@@ -375,6 +380,7 @@ func (c *Core) activate() {
 		c.view.RequeueGroup(name)
 		c.watchShorterLease(g)
 		c.verifyGroup(g, c.isCheckedAtTakeover)
+		c.noteWithdrawals(g)
 	}
 	c.leases.restart()
 	c.lapses.resumeSuperseded()
@@ -435,6 +441,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 			c.needsPolicyCheck[g.Name] = true // an operator may have left them out
 		}
 		c.verifyGroup(g, func(*view.Component) bool { return d.Adopts == "" })
+		c.noteWithdrawals(g) // it may have a new target
 		c.watchShorterLease(g)
 		c.leases.recordApplied(r, result)
 		return
@@ -445,6 +452,7 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 	}
 	c.leases.recordApplied(r, result)
 	if result.Component != nil {
+		c.noteWithdrawal(g, result.Component, r)
 		c.wakeWriters(g, result.Component, r)
 	}
 }

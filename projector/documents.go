@@ -41,7 +41,7 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 		if component.Intent == nil || component.IsFromBackup() || (t != nil && t.Retired) {
 			continue
 		}
-		doc.retires = doc.Component != "" && c.isRetiring(spec, component, now)
+		doc.retires = doc.Component != "" && c.isRetiring(spec, component)
 		adopts := adoptsNow(component, t)
 		if adopts {
 			doc.Adopts = max(doc.Adopts, t.Owner)

@@ -84,7 +84,7 @@ func New(cfg Config) (*Projector, error) {
 		removeAfter: cfg.RemoveAfter,
 		Random:      rand.New(rand.NewPCG(cfg.Seed, 0)),
 	})
-	core.withoutFile = cfg.WithoutFile
+	core.withoutFile, core.reviewsWithdrawals = cfg.WithoutFile, true
 	core.opts.PerComponent = func(group string, spec journal.Target) bool {
 		return !core.isSuspended(group, spec) && targets.perComponent(group, spec)
 	}
@@ -259,7 +259,7 @@ func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 		p.logMissingFile()
 		p.runObservers(ctx)
 		p.spawn(func() { p.reconcileTargets(ctx) })
-		p.spawn(func() { p.retireObjects(ctx) })
+		p.spawn(func() { p.followWithdrawals(ctx) })
 		if p.cfg.Discover != nil {
 			p.spawn(func() { p.discover(ctx) })
 		}

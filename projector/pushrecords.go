@@ -58,7 +58,7 @@ func (c *Core) queuePushRecords(
 		if receipt.keptBy != nil {
 			p.Error = shortErrorText(receipt.keptBy.Error())
 		}
-		willRetry := !rejected && (p.Outcome == journal.Failed || p.Outcome == journal.Unknown)
+		willRetry := !rejected && !p.Retires && (p.Outcome == journal.Failed || p.Outcome == journal.Unknown)
 		if willRetry {
 			p.RetryAfter = policy.Duration(wait)
 		}
@@ -84,7 +84,7 @@ const refusalRecordInterval = 5 * time.Minute
 
 // repeatsRefusal reports whether the view knows all that p would tell it.
 func (c *Core) repeatsRefusal(group, component string, p *journal.Push, now time.Time) bool {
-	if !p.Permanent || p.Attempt == 1 || p.Adopts != "" {
+	if !p.Permanent || p.Attempt == 1 || p.Adopts != "" || p.Retires {
 		return false
 	}
 	t := c.view.Component(group, component).Targets[p.Target]
@@ -147,7 +147,7 @@ func (c *Core) newPushRecord(w *writer, component string, err error) *journal.Pu
 		Intent:  entry.Sequence,
 		Attempt: 1,
 		Outcome: pushOutcomeOf(err),
-		Retires: w.document.retires && err == nil,
+		Retires: c.isLastPush(w.document, state, err),
 		Adopts:  w.document.Adopts,
 		Decision: journal.Decision{
 			Projector: c.takeoverSequence, // the record is void after a newer takeover

@@ -41,25 +41,25 @@ func TestOwnersInKubernetes(t *testing.T) {
 		s := start(k)
 		s.cleansUp(k.inventory)
 
-		s.begin("labeled")
-		labeled := strings.Replace(lease, "web", "labeled", 1)
+		s.begin("job-labeled")
+		labeled := strings.Replace(lease, "web", "job-labeled", 1)
 		k.must("PATCH", labeled, `{"metadata": {"labels": {"team": "shop"}}}`)
-		s.end("labeled")
-		s.awaitRetirement("labeled")
-		require.Regexp(t, "kept by the cleanup .* somebody else", s.command("describe", "shop/labeled"))
+		s.end("job-labeled")
+		s.awaitRetirement("job-labeled")
+		require.Regexp(t, "kept by the cleanup .* somebody else", s.command("describe", "shop/job-labeled"))
 		k.must("DELETE", labeled, "")
 
 		k.must("PUT", rbac+"/clusterroles/journald", strings.Replace(k.must("GET", rbac+"/clusterroles/journald", ""), `,"delete"`, "", 1))
-		s.begin("kept")
-		s.end("kept")
-		s.awaitRetirement("kept")
-		require.Regexp(t, "kept by the cleanup .* forbidden", s.command("describe", "shop/kept"))
+		s.begin("job-kept")
+		s.end("job-kept")
+		s.awaitRetirement("job-kept")
+		require.Regexp(t, "kept by the cleanup .* forbidden", s.command("describe", "shop/job-kept"))
 		require.NotContains(t, s.ask(http.MethodGet, "/v1/findings", ""), "kept")
 		s.stop()
 		s.open()
 		s.elect()
 		s.awaitLeader("after a restart")
-		s.awaitInventory(k.inventory, "2 Leases, 1 watches")
+		s.awaitInventory(k.inventory, "3 Leases, 2 watches")
 
 		s.movesTo(start(k))
 		s.isReplacedBy(start(k))
@@ -214,13 +214,14 @@ func (s *site) awaitInventory(inventory func() string, want string) {
 // cleansUp runs its jobs twice, since a name may return (rule Retirement).
 func (s *site) cleansUp(inventory func() string) {
 	s.elect()
+	s.begin("dispatcher")
 	s.awaitLeader("before the jobs")
 	s.command("diff")
 	before := inventory()
 	for range 2 {
 		s.elect()
 		for i := range testenv.Number(s, "JOURNALD_JOBS", 10) {
-			s.beginAndEnd(fmt.Sprint("brief-", i))
+			s.beginAndEnd(fmt.Sprint("job-brief-", i))
 			s.begin(fmt.Sprint("job-", i))
 			s.end(fmt.Sprint("job-", i))
 		}
