@@ -253,13 +253,18 @@ func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end 
 		if l.rowsLeft <= 0 {
 			return false
 		}
-		if c := g.Components[name]; l.withEnded || !c.HasEnded() {
+		if c := g.Components[name]; l.withEnded || !c.HasEnded() || hasFailingTarget(c) {
 			l.rowsLeft--
 			row.Components = append(row.Components, componentRow(g, c, l.now, l.liveness))
 		}
 		end.component = name
 	}
 	return true
+}
+
+// hasFailingTarget keeps an ended election in sight while its target pages, so that `check` agrees with the receivers.
+func hasFailingTarget(c *view.Component) bool {
+	return slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "TargetFailing" })
 }
 
 // groupRow returns the row of a group without alerts, candidates and

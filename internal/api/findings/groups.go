@@ -30,6 +30,9 @@ func (l *List) AddGroup(g *api.GroupRow) {
 	for i := range g.Components {
 		c := &g.Components[i]
 		j.addAlerts(c.Component, c.Alerts, c.LeaderlessSince)
+		if c.Ended {
+			continue
+		}
 		j.addLeader(c)
 		j.addOrders(c)
 		j.addTargets(c)
@@ -65,7 +68,7 @@ func (j judge) addUnobserved() {
 	var count int
 	var last *api.ComponentRow
 	for i := range j.group.Components {
-		if c := &j.group.Components[i]; !c.UnobservedSince.IsZero() && !slices.ContainsFunc(c.Alerts, isSilence) {
+		if c := &j.group.Components[i]; !c.Ended && !c.UnobservedSince.IsZero() && !slices.ContainsFunc(c.Alerts, isSilence) {
 			count, last = count+1, c
 		}
 	}
