@@ -258,10 +258,15 @@ func ackVerdict(a *api.Ack) string {
 	return verdict
 }
 
+// ErrPending means that an order is stored, and waits for its approval.
+var ErrPending = fmt.Errorf("%w", ErrReported)
+
 func verdictError(acks []api.Ack) error {
 	for _, a := range acks {
 		switch a.Verdict {
-		case view.Stale, view.UnknownSession, view.Superseded, view.Void, view.PendingApproval:
+		case view.PendingApproval:
+			return &ExitError{Code: ExitConflict, Err: ErrPending}
+		case view.Stale, view.UnknownSession, view.Superseded, view.Void:
 			return &ExitError{Code: ExitConflict, Err: ErrReported}
 		case view.Invalid:
 			return NegativeAnswer(ErrReported)

@@ -105,13 +105,9 @@ func (a *adoptCommand) adopt(ctx context.Context) error {
 		fmt.Fprintf(a.Err, "Nothing was stored. To take those of one journal, add --from %s --reason TEXT\n", cli.Printable(rows[0].Owner))
 		return nil
 	}
-	for i := range rows {
-		if i > 0 && rows[i].Group == rows[i-1].Group {
-			continue
-		}
-		if err := a.order(ctx, rows[i].Group); err != nil {
-			return err
-		}
+	groups := slices.CompactFunc(slices.Clone(rows), func(a, b adoptRow) bool { return a.Group == b.Group })
+	if err := orderEach(a.Remote, groups, func(r adoptRow) error { return a.order(ctx, r.Group) }); err != nil {
+		return err
 	}
 	return a.await(ctx, rows)
 }

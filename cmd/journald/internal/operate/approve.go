@@ -138,3 +138,24 @@ func orderDetails(p *api.PendingOrder) string {
 	}
 	return strings.Join(pairs, " ")
 }
+
+// orderEach gives an order for each subject. One that waits for its approval does not hold up the others, but sets the exit code.
+func orderEach[T any](r *cli.Remote, subjects []T, order func(T) error) (pending error) {
+	for i, subject := range subjects {
+		switch err := order(subject); {
+		case errors.Is(err, cli.ErrPending):
+			pending = err
+		case err != nil && i > 0:
+			fmt.Fprintf(r.Err, "Ordered: %d of %d. Run the command again for the others, after any approvals.\n", i, len(subjects))
+			return err
+		case err != nil:
+			return err
+		}
+	}
+	if pending != nil {
+		fmt.Fprintln(r.Err, awaitsApproval)
+	}
+	return pending
+}
+
+const awaitsApproval = "A second identity must approve each pending order with `journald approve SEQUENCE`."

@@ -4,11 +4,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/ending"
+	"github.com/leadership-journal/journald/journal"
 )
 
 func newForget(r *cli.Remote) *cobra.Command {
@@ -19,8 +24,9 @@ func newForget(r *cli.Remote) *cobra.Command {
 		Use:   "forget GROUP/COMPONENT",
 		Short: "End an election that needs no leader any more",
 		Long: "End an election that needs no leader any more. Its alerts end, its targets show no\n" +
-			"leader, and it leaves the lists. Its history stays. The next leader or candidate\n" +
-			"brings it back. An election with a working leader is refused.",
+			"leader, and it leaves the lists. Its own Lease, ConfigMap or znode is deleted after\n" +
+			"cleanup.after, while its history stays. The next leader or candidate brings it back.\n" +
+			"An election with a working leader is refused.",
 		Example: "  journald forget payments/leases/old-worker --reason \"the service is retired\"\n" +
 			"  journald forget flink-old --all",
 		Args:              cobra.ExactArgs(1),
@@ -29,10 +35,13 @@ func newForget(r *cli.Remote) *cobra.Command {
 			if _, err := cli.NewPrinter(p.Out, p.Format); err != nil {
 				return err
 			}
-			forget := func(name string) error {
-				return p.PublishOne(c.Context(), []string{
-					"withdraw", name, "ends=true", "actor=" + cmp.Or(actor, r.CurrentUser()), "reason=" + reason,
-				})
+			forget := func(row api.ComponentRow) error {
+				order := []string{"withdraw", row.Group + "/" + row.Component, "ends=true", "actor=" + cmp.Or(actor, r.CurrentUser()), "reason=" + reason}
+				// The session makes the order stale if a new leader overtakes it.
+				if session := cmp.Or(row.Session, cmp.Or(row.Leader, &api.Intent{}).Session); session != "" {
+					order = append(order, "session="+session)
+				}
+				return p.PublishOne(c.Context(), order)
 			}
 			if all && (args[0] == "" || strings.Contains(args[0], "/")) {
 				return fmt.Errorf("--all takes the name of a group, not %q", args[0])
@@ -58,25 +67,72 @@ func newForget(r *cli.Remote) *cobra.Command {
 }
 
 // forgetEach ends one election, or all of a group. It ends none if any of them has a leader that works.
-func forgetEach(ctx context.Context, r *cli.Remote, group, component string, forget func(name string) error) error {
-	rows, err := (&cli.GroupReader{Remote: r}).ComponentRows(ctx, group, component)
+func forgetEach(ctx context.Context, r *cli.Remote, group, component string, forget func(api.ComponentRow) error) error {
+	rows, err := (&cli.GroupReader{Remote: r, Ended: true}).ComponentRows(ctx, group, component)
 	if err != nil {
 		return err
 	}
 	for i := range rows {
-		if state := rows[i].State(); state == "confirmed" || state == "granted" {
+		// The server judges the holder of an overdue grant, which may have died.
+		if state := rows[i].State(); state == "confirmed" || (state == "granted" && !rows[i].Overdue) {
 			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf(
 				"%s leads %s/%s; stop it first, or end its term with `journald publish revoke` if it is gone",
 				cli.Printable(rows[i].Candidate), group, rows[i].Component)}
 		}
 	}
-	if len(rows) == 0 {
-		fmt.Fprintln(r.Err, "No election is left to end.")
+	if component != "" {
+		return orderEach(r, rows, forget)
 	}
+	return forgetTheRest(ctx, r, group, rows, forget)
+}
+
+// forgetTheRest repeats no order, so that a group with more components than it may have pending orders is done in a few rounds.
+func forgetTheRest(ctx context.Context, r *cli.Remote, group string, rows []api.ComponentRow, forget func(api.ComponentRow) error) error {
+	var pending api.Approvals
+	if err := r.Get(ctx, "/v1/approvals?group="+url.QueryEscape(group), &pending); err != nil {
+		return err
+	}
+	waiting := slices.DeleteFunc(pending.Approvals, func(p api.PendingOrder) bool { return !isForget(p.Event) })
+
+	var rest []api.ComponentRow
 	for i := range rows {
-		if err := forget(group + "/" + rows[i].Component); err != nil {
+		isDone, err := isForgotten(ctx, r, &rows[i])
+		if err != nil {
 			return err
 		}
+		if !isDone && !slices.ContainsFunc(waiting, func(p api.PendingOrder) bool { return p.Component == rows[i].Component }) {
+			rest = append(rest, rows[i])
+		}
 	}
+	switch {
+	case len(rest) > 0:
+		return orderEach(r, rest, forget)
+	case len(waiting) > 0:
+		fmt.Fprintln(r.Err, "All orders are stored already.", awaitsApproval)
+		return &cli.ExitError{Code: cli.ExitConflict, Err: cli.ErrPending}
+	}
+	fmt.Fprintln(r.Err, "No election is left to end.")
 	return nil
+}
+
+// isForgotten reports whether an order would change nothing. An election that has ended by itself still has its objects.
+func isForgotten(ctx context.Context, r *cli.Remote, row *api.ComponentRow) (bool, error) {
+	if !row.Ended || len(row.Targets) == 0 {
+		return row.Ended, nil
+	}
+	var c api.Component
+	if err := r.Get(ctx, cli.ComponentPath(row.Group, row.Component), &c); err != nil || c.Intent == nil {
+		return false, err
+	}
+	if !ending.HasObjects(c.TargetSpecs, &c.Component) {
+		return true, nil
+	}
+	var last api.Record
+	err := r.Get(ctx, fmt.Sprint("/v1/events/", c.Intent.Sequence), &last)
+	return isForget(last.Event), err
+}
+
+func isForget(event []byte) bool {
+	e, err := journal.Decode(event)
+	return err == nil && ending.IsForget(e.Data)
 }
