@@ -164,6 +164,7 @@ soak: testenv ## test CHECKS new cases of each property (default 5,000), SCHEDUL
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 CGO_ENABLED=1 go test -tags servers,faults -count 1 -timeout 1h -race $(TESTFLAGS) ./adapters/zk
 	JOURNALD_LIVES=1000 go test -count 1 -timeout 5h -run '^TestLives$$' $(TESTFLAGS) ./cmd/journald
+	JOURNALD_ROUNDS='$(ROUNDS)' go test -count 1 -timeout 1h -run '^TestLastingAddress$$' $(TESTFLAGS) ./cmd/journald
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
 	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -tags servers -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
 	JOURNALD_FAULTS='$(FAULTS)' go test -tags servers,faults -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion
