@@ -53,6 +53,7 @@ type theme struct {
 const (
 	withLock   = " lock.kind=lease lock.revision=REVISION"
 	byObserver = " by=observer/o"
+	absent     = "watch in= by=projector/p target=heartbeats gap=true absence.candidate=WHO absence.incarnation=i1"
 	anyWait    = "wait <300ms|1s|2s|10s|15s|1m|5m|11m>"
 	joinAll    = `join a knows=RULES components=["web","db"]; join b knows=RULES components=["web","db"]; join c knows=RULES; health a pass; health b pass; `
 )
@@ -134,6 +135,14 @@ var themes = map[string]theme{
 		"watch target=cm revision=$sequence <|holder=WHO> <|sequence=$intent> entry.session=<SESSION|$session> entry.address=http://$holder",
 		"watch target=cm entry=null revision=$sequence <|holder=$holder renewed=true|gap=true>",
 		"<withdraw|revoke>",
+	}},
+	"goodbyes": {joinAll + "grant a S0; confirm", []string{
+		"join WHO knows=RULES; grant WHO SESSION follows=*; <confirm|confirm|>",
+		"revoke <shutdown|released|finished|lost>; leave WHO <|failed>",
+		"grant WHO SESSION; confirm; <revoke shutdown|>; leave a; leave b; leave c; wait 15m; withdraw session=SESSION ends=true by=projector/p projector=$projector basis=$version",
+		"<silent WHO; wait 2m; decide|>; withdraw ends=true <|by=operator/alice>; alive WHO",
+		absent + " absence.since=@-2m; " + absent + " <|absence.since=@-2m absence.departed=true>",
+		"join a; join b; grant a SESSION; wait 1s; grant b SESSION-2; confirm; ready true <session=SESSION reason=still-holds-lock|reason=two-processes>; decide",
 	}},
 }
 
