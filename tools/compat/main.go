@@ -62,8 +62,8 @@ func run(oldDir, newDir, acceptedFile string, flags []string) error {
 	}
 	if len(changes) > 0 {
 		return errors.New("these changes of the exported API are incompatible: " +
-			"keep the old name in a file deprecated.go, " +
-			"or add the line to " + acceptedFile + " with the reason")
+			"keep the old name in a file deprecated.go; " +
+			"only a new value of view.Version or view.Rules may be added to " + acceptedFile)
 	}
 	return nil
 }
