@@ -164,24 +164,34 @@ func TestObjectsOfEachRelease(t *testing.T) {
 
 func TestUpgradeInZooKeeper(t *testing.T) {
 	t.Parallel()
-	upgrade(t, newZooKeeper(t))
+	upgrades(t, realBackends["zookeeper"])
 }
 
 func TestUpgradeInKubernetes(t *testing.T) {
 	t.Parallel()
-	upgrade(t, newKubernetes(t))
+	upgrades(t, realBackends["kubernetes"])
 }
 
-// upgrade lets the last release and this version take turns on one journal.
-func upgrade(t *testing.T, b backend) {
-	s, releases := newSuccession(t, b), journald.Releases(t)
+// upgrades begins with c6eb9402, the last release whose objects have no owner.
+func upgrades(t *testing.T, open func(*testing.T) backend) {
+	releases := journald.Releases(t)
+	first := slices.IndexFunc(releases, func(r journald.Release) bool { return r.Commit == "c6eb9402" })
+	require.NotEqual(t, -1, first, "RECENT_RELEASES lacks the last release without owners")
+	for _, release := range releases[first:] {
+		t.Run(release.Commit, func(t *testing.T) { upgrade(t, open(t), release) })
+	}
+}
+
+// upgrade lets a release and this version take turns on one journal.
+func upgrade(t *testing.T, b backend, release journald.Release) {
+	s := newSuccession(t, b)
 	_, url := natsenv.Server(t)
 	file := s.file(keys{"nats": keys{"url": url, "maxBytes": "64MiB"}})
 	start := func(p *journald.Program, name string) *journald.Process {
 		return p.Start(t, "--config", file, "--instance", name, "--data", t.TempDir())
 	}
 
-	old := start(releases[len(releases)-1].Program(), "first")
+	old := start(release.Program(), "first")
 	s.electAt(old, "before the upgrade")
 	upgraded := start(&program, "second")
 	wait.Until(t, "the old instance has announced itself", func() bool { // it is listed earlier, as the holder of the lease
