@@ -38,6 +38,76 @@ func TestTheFirstElectionAfterARestoreWaitsForAJoin(t *testing.T) {
 	}
 }
 
+// restored continues a script after a restore, up to the end of the lost time.
+func restored(t *testing.T, backup, news string) scripted {
+	s := playScript(t, backup)
+	s.note(&journal.Watch{Target: view.RestoreObserver, Gap: true, Since: s.Now, Reason: view.RestoreReason})
+	clear(s.Live.Stale)
+	s.Live.LastHeartbeat = neverHeard
+	require.Nil(t, s.silenceNote(), "a successor may be in the targets")
+
+	// A script's sequences are too low for news to end the lost time, so a note stands in for the target.
+	require.NoError(t, s.Play("wait 1h; "+news+"; watch gap=true since=@-1h until=@0s reason=news; wait 1s"))
+	require.False(t, s.web().IsFromBackup())
+	return s
+}
+
+func (s scripted) silenceNote() *journal.Watch { return s.group().SilenceAfterRestore(s.web(), s.Live) }
+
+func (s scripted) note(d *journal.Watch) {
+	if d == nil {
+		return
+	}
+	r := &journal.Record{Sequence: s.View.Sequence() + 1, Time: s.Now, Event: journal.Event{
+		Source: "projector/p", Group: "g", Component: "web", Time: s.Now, Data: d,
+	}}
+	s.Records = append(s.Records, r)
+	s.View.Apply(r)
+}
+
+const aFallsSilent = "silent a; wait 2m; decide; "
+
+// rule LeaderSilent
+func TestRestoreRevivesNoLeader(t *testing.T) {
+	for name, c := range map[string]struct {
+		backup, news string
+		want         view.Availability
+	}{
+		"working":                          {"", "", view.Led},
+		"silent":                           {aFallsSilent, "", view.NotKnown},
+		"silent before the target is read": {"", aFallsSilent, view.NotKnown},
+		"heard again":                      {aFallsSilent, "health a pass", view.Led},
+		"replaced":                         {aFallsSilent, "grant b S2; confirm", view.Led},
+		"revoked":                          {aFallsSilent, "revoke lost", view.Down},
+		"released":                         {"release", "", view.Down},
+		"left":                             {"leave a", "", view.Down},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := restored(t, aLeads+c.backup, c.news)
+			s.note(s.silenceNote())
+			state, _ := s.group().Availability(s.web())
+			require.Equal(t, c.want, state)
+			require.Nil(t, s.silenceNote())
+		})
+	}
+}
+
+func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
+	for _, news := range []string{"health a pass; decide", "grant b S2; confirm; decide"} {
+		s := restored(t, aLeads+aFallsSilent, "")
+		note := s.silenceNote()
+		s.note(note)
+		require.Zero(t, s.group().ObservedDuration(s.web(), view.Period{Since: epoch, Until: s.Now}), "time that counts as led")
+		require.NoError(t, s.Play(news))
+		require.False(t, s.web().IsSilent(), news)
+
+		s.note(note) // as if the news had overtaken it
+		s.note(s.silenceNote())
+		require.False(t, s.web().IsSilent(), news)
+		require.Nil(t, s.silenceNote())
+	}
+}
+
 func TestAVacancyFromABackupIsForgotten(t *testing.T) {
 	v := view.New()
 	for _, data := range []journal.Data{

@@ -19,6 +19,9 @@ import (
 // silenceObserver names the interruptions that the silence of a leader causes.
 const silenceObserver = "heartbeats"
 
+// hasBeenSilent follows the leader's name in the reason of such an interruption.
+const hasBeenSilent = " has been silent"
+
 // IsSilent reports whether the leader is not known, because its signs of life have stopped.
 func (c *Component) IsSilent() bool {
 	i := c.OpenInterruption()
@@ -207,7 +210,7 @@ func (g *Group) beginSilence(c *Component, since time.Time) {
 	if n := len(h.Interruptions); n > 0 {
 		since = maxTime(since, h.Interruptions[n-1].Until)
 	}
-	i := Interruption{Observer: silenceObserver, Since: maxTime(since, c.Term.Since).UTC(), Reason: c.Term.Candidate + " has been silent"}
+	i := Interruption{Observer: silenceObserver, Since: maxTime(since, c.Term.Since).UTC(), Reason: c.Term.Candidate + hasBeenSilent}
 	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 }
 
