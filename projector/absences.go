@@ -11,7 +11,8 @@ import (
 // rollCallInterval is the longest delay of a note of rule Departure.
 const rollCallInterval = 5 * time.Second
 
-// recordAbsences makes Poll return the notes on candidates that have fallen silent, departed or returned.
+// recordAbsences makes Poll return the notes on candidates that have fallen silent, departed or returned,
+// and on leaders that are still silent after a restore.
 func (c *Core) recordAbsences(work *Work) {
 	l := c.lapses
 	if !c.leases.watchesHeartbeats || c.pendingLapseNotes > 0 || !l.isDue(l.nextRollCall, work) {
@@ -21,11 +22,19 @@ func (c *Core) recordAbsences(work *Work) {
 	work.wakeAt(l.clock.toLog(l.nextRollCall))
 
 	var notes []lapseNote
+	live := c.Liveness()
 	for name, g := range c.view.Groups() {
-		for _, a := range g.Absences(l.clock.log, c.Liveness()) {
+		for _, a := range g.Absences(l.clock.log, live) {
 			notes = append(notes, lapseNote{group: name, data: &journal.Watch{Absence: &a}})
 		}
+		for _, component := range g.Components {
+			if note := g.SilenceAfterRestore(component, live); note != nil {
+				notes = append(notes, lapseNote{name, component.Name, note})
+			}
+		}
 	}
-	slices.SortStableFunc(notes, func(a, b lapseNote) int { return cmp.Compare(a.group, b.group) })
+	slices.SortStableFunc(notes, func(a, b lapseNote) int {
+		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.component, b.component))
+	})
 	c.queueLapseNotes(notes)
 }

@@ -306,6 +306,9 @@ func (c *Core) applyArrived(r *journal.Record, a arrival) view.Result {
 	if isUndated && changesLeader(r, result) {
 		c.noteOutage(&r.Event, result.OccurredAt)
 	}
+	if result.KnownAgain && len(result.Component.Alerts) > 0 {
+		c.lapses.nextRollCall = time.Time{} // a silent leader counts as led until its note
+	}
 	c.noteLateStops(r, result, a)
 	c.lapses.renewals.recordApplied(r, result, a.at)
 	return result

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/source"
 	"github.com/leadership-journal/journald/replay/verify"
@@ -106,13 +107,33 @@ func testDataDirectory(t *testing.T, f *fixture) {
 
 func TestRestoreOfReleases(t *testing.T) { withEachFormat(t, "archive.zip", testRestore) }
 
-func testRestore(t *testing.T, f *fixture) {
+func testRestore(t *testing.T, f *fixture) { f.restore(t) }
+
+// rule LeaderSilent
+func TestTargetRevivesNoSilentLeaderAfterARestore(t *testing.T) {
+	t.Parallel()
+	f := unpackFixture(t, "testdata/v6", "archive.zip")
+	n := f.restore(t)
+	_, err := n.Log.Append(t.Context(), journal.Event{
+		ID: "look", Source: "observer/one/zk", Group: "locks1", Component: "web", Time: time.Now(),
+		Data: &journal.Watch{Target: "znode", Revision: 1, Entry: &journal.LeaderInfo{Session: "S2", Address: "node-2:80"}},
+	})
+	require.NoError(t, err)
+	wait.For{Changed: n.Projector.Changed}.Until(t, "the leader is silent again", func() (isSilent bool) {
+		n.Projector.Read(func(v *view.View) { isSilent = v.Component("locks1", "web").IsSilent() })
+		return isSilent
+	})
+	f.audit(t, "http://"+n.Address())
+}
+
+// restore serves the journal of the archive.
+func (f *fixture) restore(t *testing.T) *node.Node {
 	f.config.Settings.Defaults.Policy.Lease = f.config.Settings.Groups[1].Policy.Lease // a restore waits for the longest
 	var restored uint64
 	_, err := node.Restore(t.Context(), f.config, &backup.Restore{Announce: func(last uint64, _ time.Time, _ time.Duration) { restored = last }})
 	require.NoError(t, err)
 	require.Equal(t, f.Summary.Last, restored)
-	f.serve(t)
+	return f.serve(t)
 }
 
 // serve starts a node, and checks that its view follows from all old and new records.
