@@ -27,6 +27,9 @@ func (c *Core) recordAbsences(work *Work) {
 		for _, a := range g.Absences(l.clock.log, live) {
 			notes = append(notes, lapseNote{group: name, data: &journal.Watch{Absence: &a}})
 		}
+		if c.view.Sequence() < journal.MinRestored {
+			continue
+		}
 		for _, component := range g.Components {
 			if note := g.SilenceAfterRestore(component, live); note != nil {
 				notes = append(notes, lapseNote{name, component.Name, note})
