@@ -66,8 +66,7 @@ type lockService struct {
 	revisions []uint64 // of the targets, once they showed the holder
 	agents    map[string]string
 
-	orderedFor int  // the newest term for which a forget was stored
-	hasOrder   bool // for any term
+	orderedFor int // the newest term for which a forget was stored
 }
 
 func newLockService(r *registry, random *rand.Rand, group string) *lockService {
@@ -133,7 +132,7 @@ func (s *lockService) meddle() {
 func (s *lockService) forget() {
 	order := oneOf(s.random, "forget SUBJECT", "publish withdraw SUBJECT ends=true actor=alice reason=retired")
 	if isStored := s.send("alice %s", order).out != ""; isStored {
-		s.orderedFor, s.hasOrder = s.term, true
+		s.orderedFor = s.term
 	}
 }
 
@@ -146,10 +145,11 @@ func (s *lockService) approve() {
 func (s *lockService) judge() {
 	for i, object := range s.targets {
 		switch shown := shownIn(object, s.component); {
-		case s.holder != "" && s.orderedFor != s.term:
+		case s.orderedFor == s.term:
+		case s.holder != "":
 			require.Equal(s.t, fmt.Sprint(s.holder, ":", s.term), shown, "%s", &s.story)
 			require.Equal(s.t, s.revisions[i], object.Show().Revision, "the address was gone for a while\n%s", &s.story)
-		case s.term > 0 && !s.hasOrder:
+		default:
 			require.NotEqual(s.t, "no object", shown, "%s", &s.story)
 		}
 	}
