@@ -31,9 +31,10 @@ test-emulated: testenv ## run the Windows program under Wine, and the arm64 one 
 
 .PHONY: test-cluster
 test-cluster: export IMAGE = 10.200.0.254:5000/journald
+test-cluster: export VERSION = 0.1.0
 test-cluster: build ## run the image and the manifests on a cluster of three nodes (Debian, as root, with micromamba)
 	@test/release/cluster/install-tools '$(abspath bin/cluster/tools)'
-	@$(MAKE) --no-print-directory image VERSION=0.1.0 DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
+	@$(MAKE) --no-print-directory image DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
 	go -C kube build -modfile=newest.mod -ldflags=-s -o '$(abspath bin/cluster/operator)' ./internal/cmd/operator
 	PATH="$(abspath bin/cluster/tools/bin):$$PATH" go test -tags release -vet=off -count=1 \
 		-timeout 30m -exec '$(abspath test/release/cluster/isolate)' -run TestCluster $(TESTFLAGS) ./test/release/cluster

@@ -34,7 +34,7 @@ func TestManifestAndKustomize(t *testing.T) {
 	c.useForwardedPort()
 	c.Follow(steps[1:])
 
-	require.Contains(t, c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image, "YOUR-IMAGE:")
+	require.Equal(t, "YOUR-IMAGE:YOUR-VERSION", c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image)
 	objects := c.Run("kubectl get -o yaml -n " + name + " pdb,networkpolicy,servicemonitor,prometheusrule " + name)
 	require.Contains(t, objects, "alert: NoLeader")
 	require.Contains(t, c.Run("kubectl get configmap -o yaml -l grafana_dashboard -n "+name), `"panels"`)
@@ -47,6 +47,7 @@ func TestHelm(t *testing.T) {
 	c := newCluster(t)
 	c.defineMonitoring()
 	c.Follow(docpage.Read(t, guide, "Helm"))
+	require.Equal(t, "team/journald:1.2.3", c.statefulSet("journald", "journald").Spec.Template.Spec.Containers[0].Image)
 	c.rollOut("journald", "journald")
 	c.Replace = []string{"[reports]", "[billing]"}
 	c.Follow(docpage.Read(t, root+"docs/guides/agent.md", "Start an agent"))

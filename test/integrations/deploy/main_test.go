@@ -55,7 +55,7 @@ func newCluster(t *testing.T) *cluster {
 	_, err := exec.LookPath("kubectl")
 	require.NoError(t, err, "install it with `apt-get install -y kubernetes-client`")
 	c := &cluster{Shell: newShell(t), t: t, config: kube.Config(t)}
-	c.Env = append(c.Env, "IMAGE=team/journald", "KUBECONFIG="+kubeenv.Kubeconfig(t, c.config))
+	c.Env = append(c.Env, "IMAGE=team/journald", "VERSION=1.2.3", "KUBECONFIG="+kubeenv.Kubeconfig(t, c.config))
 	return c
 }
 

@@ -30,7 +30,7 @@ func newShell(t *testing.T) *docpage.Shell {
 	s.Env = append(s.Env,
 		"JOURNALD_LISTEN=127.0.0.1:8086", "JOURNALD_SERVER=http://127.0.0.1:8086",
 		"KUBECONFIG=/run/cluster/kubeconfig", "SSL_CERT_FILE=/run/cluster/crt",
-		"IMAGE="+os.Getenv("IMAGE"), "JOURNALD_ISOLATED="+os.Getenv("JOURNALD_ISOLATED"))
+		"IMAGE="+os.Getenv("IMAGE"), "VERSION="+os.Getenv("VERSION"), "JOURNALD_ISOLATED="+os.Getenv("JOURNALD_ISOLATED"))
 	for _, dir := range []string{"deploy", "test", "bin/cluster/dist"} {
 		s.Link(root + dir)
 	}
@@ -55,11 +55,10 @@ func logState(t *testing.T) {
 func TestCluster(t *testing.T) {
 	s := newShell(t)
 	s.Run("bash test/release/cluster/testdata/cluster.sh")
-	s.Env = append(s.Env, "VERSION=0.1.0")
 	s.StandIns["make image"] = func(string) {} // make has run it, with a network
 	s.Follow(docpage.Read(t, root+"docs/operations/install.md", "Image"))
 	s.Run("kubectl apply -f test/integrations/deploy/testdata/monitoring.yaml")
-	s.Await("kubectl run client --image $IMAGE:0.1.0", "")
+	s.Await("kubectl run client --image $IMAGE:$VERSION", "")
 
 	t.Run("observer", testObserver)
 	t.Run("one replica", testOneReplica)
@@ -132,7 +131,7 @@ func testOneReplica(t *testing.T) {
 	i.Run(i.journald("0", "verify"))
 	i.requireNoCrash(t)
 
-	i.Replace = []string{"YOUR-IMAGE", os.Getenv("IMAGE")}
+	i.Replace = []string{"YOUR-IMAGE", os.Getenv("IMAGE"), "YOUR-VERSION", os.Getenv("VERSION")}
 	i.Follow(docpage.Read(t, guide, "Kustomize"))
 	i.awaitRollout()
 	i.Run("kubectl delete -k .")
@@ -171,7 +170,7 @@ func testHelm(t *testing.T) {
 	i.Follow(steps)
 	i.awaitRollout()
 
-	i.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/release/cluster/testdata/agent.yaml)")
+	i.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE:$VERSION, test/release/cluster/testdata/agent.yaml)")
 	i.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	const term = "kubectl get lease shop-billing -o 'jsonpath={.spec.holderIdentity} {.spec.acquireTime}'"
 	before := i.Run(term)
@@ -191,7 +190,7 @@ func testGrowth(t *testing.T) {
 	i.Write("values.yaml", "affinity: {nodeAffinity: {}}") // five pods share three nodes
 	apply := func(replicas int) {
 		i.Run(fmt.Sprintf("helm template %s deploy/helm/leader-journald -n %[1]s -f values.yaml "+
-			"--set image.repository=$IMAGE,replicas=%d | kubectl apply -f -", i.name, replicas))
+			"--set image.repository=$IMAGE,image.tag=$VERSION,replicas=%d | kubectl apply -f -", i.name, replicas))
 		i.awaitRollout()
 	}
 	records := func(replica string) string { return i.Run(i.journald(replica, `export | grep '^{"sequence"'`)) }
@@ -227,7 +226,7 @@ func testIdentities(t *testing.T) {
 	s.Run("kubectl -n leaders rollout status --timeout 5m statefulset/journald")
 
 	s.Run("kubectl create configmap authority --from-file ca.crt")
-	s.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE, test/release/cluster/testdata/join.yaml)")
+	s.Run("kubectl apply -f <(sed s,IMAGE,$IMAGE:$VERSION, test/release/cluster/testdata/join.yaml)")
 	s.Run("kubectl wait --timeout 3m --for jsonpath={.status.phase}=Succeeded pod/join")
 
 	s.Follow(docpage.Read(t, guide, "A port-forward with TLS"))

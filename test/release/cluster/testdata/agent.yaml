@@ -21,7 +21,7 @@ metadata: {name: agent}
 spec:
   containers:
     - name: agent
-      image: IMAGE:0.1.0
+      image: IMAGE
       args: [agent, --config, /config/agent.yaml]
       volumeMounts: [{name: config, mountPath: /config}]
   volumes: [{name: config, configMap: {name: agent}}]

@@ -6,7 +6,7 @@ spec:
   restartPolicy: OnFailure
   containers:
     - name: join
-      image: IMAGE:0.1.0
+      image: IMAGE
       args: [publish, join, shop, candidate=default, incarnation=1, components=billing, --wait=stored,
         "--server=https://journald.leaders:8086", --ca-file=/identity/ca.crt, --token-file=/identity/token]
       volumeMounts: [{name: identity, mountPath: /identity}]
