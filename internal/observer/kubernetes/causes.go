@@ -50,11 +50,9 @@ const (
 // newLoss describes the end of the present holding of l. released is zero unless
 // the holder has given the lock up.
 func (l *lock) newLoss(released time.Time) *loss {
-	// Electors renew at least three times within the duration.
-	interval := cmp.Or(l.interval, l.record.Duration/3)
 	s := &loss{
 		id: l.id, elections: slices.Collect(maps.Keys(l.leaders())), holder: l.record.Leader(), heldSince: l.heldSince(),
-		revision: l.renewedRevision, duration: l.record.Duration, earliest: l.renewedAt, latest: l.renewedAt.Add(interval),
+		revision: l.renewedRevision, duration: l.record.Duration, earliest: l.renewedAt, latest: l.renewalDueAt(),
 	}
 	if !released.IsZero() && released.Before(s.latest.Add(stampTolerance)) {
 		s.earliest, s.latest, s.isReleased = released, released, true

@@ -40,6 +40,7 @@ type lock struct {
 	skew             time.Duration // renewedAt minus the time that the holder has stated
 	interval         time.Duration // between its holder's last two renewals, or 0
 	pace             time.Duration // the same by the holder's own clock
+	isFirstRenewal   bool          // interval and pace are measured from the acquisition
 	seenLapsedAt     time.Time     // when a read has last confirmed a lapse
 	lapsed           bool          // the lock was not renewed for its duration
 

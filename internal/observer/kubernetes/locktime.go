@@ -85,17 +85,27 @@ func (l *lock) isPreemptedBy(next *lockrecord.Record, written time.Time, d deliv
 	return l.isHeld() && next.Holder != l.record.Holder && age < l.record.Duration/2
 }
 
+// renewalDueAt returns the time by which a working holder renews the lock again.
+func (l *lock) renewalDueAt() time.Time {
+	interval := l.interval
+	if l.pace <= l.record.Duration { // a renewal that was dated by its stamp makes the measured interval too short
+		interval = max(interval, l.pace)
+	}
+	// client-go renews at once after the acquisition, so only the second renewal
+	// shows a holder's pace. Electors renew at least three times in a duration.
+	if l.interval == 0 || l.isFirstRenewal {
+		interval = max(interval, l.record.Duration/3)
+	}
+	return l.renewedAt.Add(interval)
+}
+
 // renewalBeforeLateRelease returns the last renewal if a release is written when the next
 // one was overdue, and otherwise zero. Such a release may have waited for the API server.
 func (l *lock) renewalBeforeLateRelease(next *lockrecord.Record, written time.Time) time.Time {
 	if next.Holder != "" || !l.isHeld() || !l.isStamped || l.patroni != nil || l.interval <= 0 {
 		return time.Time{}
 	}
-	interval := l.interval
-	if l.pace <= l.record.Duration { // a renewal that was dated by its stamp makes the measured interval too short
-		interval = max(interval, l.pace)
-	}
-	if written.Sub(l.renewedAt) <= interval+promptWithin {
+	if written.Sub(l.renewalDueAt()) <= promptWithin {
 		return time.Time{}
 	}
 	return l.renewedAt
@@ -206,6 +216,7 @@ func (l *lock) storeRenewal(next *lockrecord.Record, written time.Time, d delive
 	if l.interval, l.pace = 0, 0; isSameTerm(&l.record, next) && l.isHeld() {
 		l.interval, l.pace = written.Sub(l.renewedAt), l.statedRenewalInterval(next)
 	}
+	l.isFirstRenewal = l.record.Renewed == next.Acquired
 	l.isStamped = !d.stamp.IsZero() && d.stamp.Sub(written) <= writeLatency
 	l.isSaved = d.mode == savedRevisionList
 	l.isUndated = d.mode == currentList && !isSameHolder && !isNew && !written.After(l.renewedAt)
