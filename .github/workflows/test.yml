@@ -1,4 +1,4 @@
-# The gate runs for each change, and the parts of make test-all each night.
+# The gate runs for each change, and the parts of make test-all and make test-cluster each night.
 name: test
 
 on:
@@ -46,3 +46,21 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/install
       - run: make ${{ matrix.targets }}
+
+  cluster:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --cgroupns host # the kubelets need the controllers of cgroup v2
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: git config --global --add safe.directory "$PWD"
+      - run: make test-cluster
