@@ -146,8 +146,9 @@ func (o *object) ownPaths() (names []string) {
 	return names
 }
 
-// entryDeletion returns the operations that delete the ownPaths. It stops at a node with somebody's data, child or ACL, and at
-// one that somebody else may have created. ZooKeeper keeps no creator, but journald's first write creates its nodes together with the claim.
+// entryDeletion returns the operations that delete the ownPaths. It stops at a node with
+// somebody's data, child or ACL, and at one that somebody else may have created. ZooKeeper
+// keeps no creator, but journald's first write creates its nodes together with the claim.
 func (o *object) entryDeletion(ctx context.Context, s *session, v *objectVersion) (ops []any, _ error) {
 	claim, err := s.getNode(ctx, o.claimNodePath)
 	if err != nil || claim == nil {

@@ -64,7 +64,8 @@ func TestNightInKubernetes(t *testing.T) {
 			return func() {
 				defer response.Body.Close()
 				changes := bufio.NewScanner(response.Body)
-				require.True(t, changes.Scan() && changes.Scan(), "the present state, and one change")
+				require.True(t, changes.Scan(), "the present state")
+				require.True(t, changes.Scan(), "a change")
 				require.Regexp(t, `"type":"MODIFIED".*`+s.address(), changes.Text())
 			}
 		})
