@@ -92,6 +92,13 @@ func TestRestoreRevivesNoLeader(t *testing.T) {
 	}
 }
 
+func TestRestoreSendsNoAllClearForASilentLeader(t *testing.T) {
+	s := restored(t, aLeads+aFallsSilent, "takeover 8; decide")
+	require.Contains(t, s.state(t), "NotObserved")
+	require.NoError(t, s.Play("health a pass"))
+	require.Equal(t, "led", s.state(t))
+}
+
 func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
 	for _, news := range []string{"health a pass; decide", "grant b S2; confirm; decide"} {
 		s := restored(t, aLeads+aFallsSilent, "")

@@ -124,6 +124,9 @@ func (d *decider) updateUnknownLeaderAlert() {
 	if i := d.component.OpenInterruption(); i != nil && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
 		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason
 	}
+	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {
+		return // the lost time of a restore has ended, but the leader is no better known
+	}
 	d.setAlert(alertNotObserved, reason, "the leader is known again")
 }
 
