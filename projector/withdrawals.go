@@ -36,6 +36,7 @@ type withdrawal struct {
 func (c *Core) noteWithdrawal(g *view.Group, component *view.Component, r *journal.Record) {
 	if i := component.Intent; c.reviewsWithdrawals && i != nil && i.Leader == nil && i.Sequence == r.Sequence {
 		c.withdrawals[i.Sequence] = &withdrawal{group: g, component: component, sequence: i.Sequence, data: r.Event.Data}
+		c.settleOpenTerm(c.withdrawals[i.Sequence]) // at once, or an agent's return would resume a term without an address
 	}
 }
 
@@ -105,9 +106,7 @@ func (c *Core) reviewWithdrawals(read []journal.Record) {
 	maps.DeleteFunc(c.withdrawals, func(_ uint64, w *withdrawal) bool { return w.isObsolete() })
 	for _, w := range c.withdrawals {
 		c.retireObjects(w)
-		if w.component.Term != nil && !w.hasSettledTerm {
-			c.settleOpenTerm(w)
-		}
+		c.settleOpenTerm(w)
 	}
 }
 
@@ -126,6 +125,8 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 	g, t := w.group, w.component.Term
 	var data journal.Data
 	switch {
+	case t == nil || w.hasSettledTerm:
+		return
 	case c.hasOutlivedGoodbye(w):
 		data = reconfirmation(t, w.component.Intent.Before)
 	case !ending.IsForget(c.endOf(w.component).data) || w.component.FromObserver() || c.mayHoldLease(g, t):
@@ -140,7 +141,7 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 	w.hasSettledTerm = true
 	c.queueBatch(pendingBatch{}, []journal.Event{{
 		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
-		Time: c.lapses.clock.log, Group: g.Name, Component: w.component.Name, Data: data,
+		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
 	}})
 }
 

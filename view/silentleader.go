@@ -133,6 +133,12 @@ func (g *Group) LastRepeat(c *Component) time.Time {
 	return g.lastRecordedSign(c)
 }
 
+// OutlivesAgent reports whether the holder of the open term keeps repeating its grant although its candidate has left.
+func (g *Group) OutlivesAgent(c *Component, now time.Time) bool {
+	left := g.HolderLeft(c.Term)
+	return left != 0 && c.Term.notes().RepeatedBy > left && now.Sub(g.lastRecordedSign(c)) < time.Duration(g.Policy.Health.StaleAfter)
+}
+
 // lastSign returns the last time at which a silent leader is known to have run.
 func (d *decider) lastSign() time.Time {
 	g, live := d.group, d.liveness

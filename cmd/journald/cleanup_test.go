@@ -62,6 +62,8 @@ func TestCleanupNeedsEvidence(t *testing.T) {
 		require.Contains(t, r.try("alice forget g0 --all").err, "No election is left")
 		r.play("wait 15s")
 		require.Equal(t, "no object", shownIn(objects[0], "web"), "an election that had ended by itself")
+		r.play("alice forget g0/web; wait 1s")
+		require.Equal(t, "no object", shownIn(objects[0], "web"), "after a second order")
 	})
 }
 

@@ -28,11 +28,12 @@ const (
 // Rule EndGuard.
 func TestLateApprovalSparesAServiceThatHasReturned(t *testing.T) {
 	for name, lines := range map[string]string{
-		"a new leader":      "b leads shop/web 2",
-		"one that has died": "b leads shop/web 2; b publish revoke shop/web session=2 reason=lost",
-		"one that starts":   "b publish grant shop/web candidate=b session=2",
-		"the same leader":   agentJoins,
-		"a candidate":       "b publish join shop candidate=b incarnation=1 components=web",
+		"a new leader":       "b leads shop/web 2",
+		"one that has died":  "b leads shop/web 2; b publish revoke shop/web session=2 reason=lost",
+		"one that starts":    "b publish grant shop/web candidate=b session=2",
+		"the same leader":    agentJoins,
+		"its repeated grant": "wait 1s; a publish grant shop/web candidate=a session=1",
+		"a candidate":        "b publish join shop candidate=b incarnation=1 components=web",
 	} {
 		virtual.Run(t, name, func(t *testing.T) {
 			r := newRegistry(t)
@@ -41,7 +42,7 @@ func TestLateApprovalSparesAServiceThatHasReturned(t *testing.T) {
 			r.try(plainForget)
 			order := r.pending("shop")[0]
 			r.play("%s", lines)
-			require.Contains(t, r.try("bob approve %d", order).err, fmt.Sprint("journald reject ", order))
+			require.Contains(t, r.try("bob approve %d", order).err, "not approved")
 			require.Contains(t, r.try("bob publish withdraw shop/web ends=true actor=bob reason=x approves=%d", order).err, "nothing was stored")
 			require.Contains(t, shownIn(object, "web"), ":80")
 		})
@@ -146,6 +147,15 @@ func TestForgetEndsTheAlertsOfADeadLeader(t *testing.T) {
 			r.play("restart; wait 1m; root verify; alice check")
 		})
 	}
+}
+
+// Otherwise the election would count as led, although clients find no address.
+func TestAgentThatReturnsJustAfterForgetPages(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.play("restart; %s; a leads shop/web 1; %s; alice forget shop/web; %[1]s; wait 40s", agentJoins, agentLeaves)
+		require.Contains(t, r.alerts("shop", "web"), "NoLeader")
+	})
 }
 
 func TestForgetEndsTheAlertsOfARefusingTarget(t *testing.T) {

@@ -78,6 +78,7 @@ func TestForgetAWholeGroup(t *testing.T) {
 		s.must("publish", "grant", "shop/worker", "candidate=b", "session=1")
 		s.must("publish", "confirm", "shop/worker", "candidate=b", "session=1", "address=b:80")
 		require.Contains(t, s.run("forget", "shop/web", "--all").err, "takes the name of a group")
+		require.Equal(t, cli.ExitUsage, s.run("forget", "shop/web", "--all").code)
 		require.Equal(t, cli.ExitConflict, s.run("forget", "shop", "--all").code)
 		require.Equal(t, query.CheckCritical, s.run("check").code, "a refusal ends no election")
 

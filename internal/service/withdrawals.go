@@ -62,7 +62,7 @@ func (s *Service) withdrawalRefusal(e *journal.Event, earlier []journal.Event) (
 				why = fmt.Sprintf("%s may still lead %s, so only that candidate or an operator can end the election", c.Term.Candidate, eventScope(e))
 			}
 		case isRenewing && !LeaseExpired(g, c, live) && isInOffice(g, c, now):
-			why = fmt.Sprintf("%s leads %s; stop it first, or end its term with `journald publish revoke` if it is gone", c.Term.Candidate, eventScope(e))
+			why = ending.StillLeads(c.Term.Candidate, eventScope(e), c.Term.Session)
 		}
 	})
 	return why
@@ -92,6 +92,9 @@ func revokes(events []journal.Event, e *journal.Event, t *view.Term) bool {
 // isInOffice reports whether the journal has the holder of the open term as working or starting.
 func isInOffice(g *view.Group, c *view.Component, now time.Time) bool {
 	t := c.Term
+	if g.OutlivesAgent(c, now) {
+		return true
+	}
 	if c.HasEnded() || HolderHasStopped(g, t) || t.HasLapsed() || !g.UnobservedSince(c).IsZero() {
 		return false
 	}

@@ -2,6 +2,7 @@
 package ending
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/leadership-journal/journald/journal"
@@ -15,6 +16,12 @@ const Dispatcher = "dispatcher"
 func IsForget(data journal.Data) bool {
 	d, ok := data.(*journal.Withdraw)
 	return ok && d.Ends && journal.AsOrder(d) != nil
+}
+
+// StillLeads explains why such an order is refused.
+func StillLeads(candidate, subject, session string) string {
+	return fmt.Sprintf("%s leads %s; stop it first. If it is gone, wait until journald has noticed that, "+
+		"or end its term with `journald publish revoke %[2]s session=%s reason=lost`", candidate, subject, session)
 }
 
 // IsInUse reports whether journald writes a target for a component, and has not retired it.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/ending"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 func newForget(r *cli.Remote) *cobra.Command {
@@ -36,15 +38,19 @@ func newForget(r *cli.Remote) *cobra.Command {
 				return err
 			}
 			forget := func(row api.ComponentRow) error {
-				order := []string{"withdraw", row.Group + "/" + row.Component, "ends=true", "actor=" + cmp.Or(actor, r.CurrentUser()), "reason=" + reason}
+				name := row.Group + "/" + row.Component
+				order := []string{"withdraw", name, "ends=true", "actor=" + cmp.Or(actor, r.CurrentUser()), "reason=" + reason}
 				// The session makes the order stale if a new leader overtakes it.
 				if session := cmp.Or(row.Session, cmp.Or(row.Leader, &api.Intent{}).Session); session != "" {
 					order = append(order, "session="+session)
 				}
+				if all {
+					fmt.Fprintf(r.Err, "%s:\n", cli.Printable(name))
+				}
 				return p.PublishOne(c.Context(), order)
 			}
 			if all && (args[0] == "" || strings.Contains(args[0], "/")) {
-				return fmt.Errorf("--all takes the name of a group, not %q", args[0])
+				return cli.UsageError(fmt.Errorf("--all takes the name of a group, not %q", args[0]))
 			}
 			if all {
 				return forgetEach(c.Context(), r, args[0], "", forget)
@@ -75,15 +81,24 @@ func forgetEach(ctx context.Context, r *cli.Remote, group, component string, for
 	for i := range rows {
 		// The server judges the holder of an overdue grant, which may have died.
 		if state := rows[i].State(); state == "confirmed" || (state == "granted" && !rows[i].Overdue) {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf(
-				"%s leads %s/%s; stop it first, or end its term with `journald publish revoke` if it is gone",
-				cli.Printable(rows[i].Candidate), group, rows[i].Component)}
+			why := ending.StillLeads(rows[i].Candidate, group+"/"+rows[i].Component, rows[i].Session)
+			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf("nothing was stored: %s", cli.Printable(why))}
 		}
 	}
-	if component != "" {
-		return orderEach(r, rows, forget)
+	if component == "" {
+		return forgetTheRest(ctx, r, group, rows, forget)
 	}
-	return forgetTheRest(ctx, r, group, rows, forget)
+	var c api.Component
+	if err := r.Get(ctx, cli.ComponentPath(group, component), &c); err != nil {
+		return err
+	}
+	// Another order would create the deleted objects again, for its fence.
+	isLeft := func(t *view.Target) bool { return !t.Retired || t.Error != "" }
+	if c.HasEnded() && len(c.Targets) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(c.Targets)), isLeft) {
+		fmt.Fprintln(r.Err, "The election has ended already, and its objects are deleted.")
+		return nil
+	}
+	return orderEach(r, rows, forget)
 }
 
 // forgetTheRest repeats no order, so that a group with more components than it may have pending orders is done in a few rounds.
@@ -109,6 +124,7 @@ func forgetTheRest(ctx context.Context, r *cli.Remote, group string, rows []api.
 		return orderEach(r, rest, forget)
 	case len(waiting) > 0:
 		fmt.Fprintln(r.Err, "All orders are stored already.", awaitsApproval)
+		fmt.Fprintln(r.Err, "If an approval is refused, reject that order and run this command again.")
 		return &cli.ExitError{Code: cli.ExitConflict, Err: cli.ErrPending}
 	}
 	fmt.Fprintln(r.Err, "No election is left to end.")
