@@ -95,6 +95,9 @@ type Policy struct {
 
 	// Approvals names the orders that need a second identity.
 	Approvals Approvals `json:"approvals,omitzero"`
+
+	// Optional names the components whose time without a leader is no outage.
+	Optional Optional `json:"optional,omitzero"`
 }
 
 // Health sets when a candidate is considered unhealthy, and how often a

@@ -21,7 +21,7 @@ import (
 // know. A later version may decide differently and keep more facts. But before it gives a
 // record another effect on the group's version or on the standing of a candidate, it must
 // call departFromReleasedRules, which TestReleasedClientsAgree checks.
-const Rules = 8
+const Rules = 9
 
 // has reports whether the current part of the journal was written under rules with a feature.
 func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }

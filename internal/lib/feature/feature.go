@@ -72,4 +72,10 @@ const (
 
 	OwnedTargets Feature = 8 // rules Owner, TakeObjects and Retirement, and TargetFailing covers a former leader
 	TwoHolders   Feature = 8 // rule TwoHolders
+
+	WantedLeaders Feature = 9 // rules Wanted and Outage, which replace Goodbye: the manner of a stop decides nothing
+
+	JobDeadlines Feature = 9 // rules NoRun and Deadline
+
+	PlainObservers Feature = 9 // rule Mutex, and observers don't guess whether a lock was released
 )
