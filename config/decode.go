@@ -291,10 +291,18 @@ func (d *decoder) text(n ast.Node, key string, target encoding.TextUnmarshaler) 
 	}
 }
 
-// json decodes a scalar, or a flat map of scalars, by converting it to JSON
-// strings and calling UnmarshalJSON.
+// json decodes a scalar, a list of texts or a flat map of scalars, by converting
+// it to JSON strings and calling UnmarshalJSON.
 func (d *decoder) json(n ast.Node, key string, target json.Unmarshaler) {
 	var plain any = n.GetToken().Value
+	if _, ok := n.(*ast.SequenceNode); ok {
+		var words []string
+		before := len(d.problems)
+		if d.list(n, key, reflect.ValueOf(&words).Elem()); len(d.problems) > before {
+			return
+		}
+		plain = words
+	}
 	if entries, ok := mapping(n); ok {
 		words := map[string]string{}
 		for _, e := range entries {

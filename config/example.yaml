@@ -172,6 +172,7 @@ groups:
       # onRevoke: retain        # a revoke keeps the address in the targets. Or clear: it removes it until the next confirm
       # confirmWithin: 60s      # a term without a confirm for longer: alert GrantedUnconfirmed
       # leaderlessAfter: 30s    # a component without a leader for longer: alert NoLeader
+      # optional: false         # or true, or patterns such as ["preview-*"]: components that need no leader while no candidate runs
       # flapping: 5             # more terms than this within health.window: alert LeaderFlapping
       # onErase: alert          # guarded targets without a leader, although the lock is held. Or reelect: also take the lock for a
       #                         # moment, so that the system elects a new leader; its jobs restart. Or a map: {"*": alert, "rest*": reelect}

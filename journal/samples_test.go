@@ -206,6 +206,9 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "alertRenewed", "alertSubject", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
+		if f.Name == "Optional" {
+			continue // the golden file is older: see TestOptional in package config
+		}
 		if f.Name == "LockDelay" {
 			continue // the golden file is older: see the scenario a-crash-waits-for-the-lock-delay
 		}

@@ -180,6 +180,7 @@ func (p *Policy) Validate() error {
 		p.validateHandover(),
 		validateValue("balance", cmp.Or(p.Balance, None), None, Even),
 		p.Approvals.validate(),
+		p.Optional.validate(),
 	)
 }
 

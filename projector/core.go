@@ -10,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/indexheap"
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -634,7 +635,7 @@ func (c *Core) appendPolicies(now time.Time) {
 		}
 		targets := append([]journal.Target{}, want.Targets...)
 		data := &journal.Policy{
-			Policy:   want.Policy,
+			Policy:   upgrade.PolicyUnder(c.view.Rules(), want.Policy),
 			Targets:  &targets,
 			Decision: &journal.Decision{},
 			Order: journal.Order{

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -200,6 +201,10 @@ func (f *recordApplier) applyResume(d *journal.Resume) judgement {
 // other changes of the group. Only a newer takeover makes it void. Otherwise a
 // group with frequent changes might never get its policy.
 func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
+	known := *d
+	known.Policy = upgrade.PolicyUnder(f.group.rulesVersion, d.Policy)
+	d = &known
+
 	isFromFile := d.Decision != nil
 	if isFromFile {
 		switch previous := f.group.FromFile; {

@@ -92,6 +92,7 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 		byDefault = "`" + strings.Trim(string(text), `"`) + "`"
 	}
 	names := map[string]string{"Duration": "duration", "Bytes": "size", "slice": "list", "float64": "number", "struct": "string or map"}
+	names["Optional"] = "bool, string or list"
 	kind := cmp.Or(names[value.Type().Name()], names[value.Kind().String()], value.Kind().String())
 	return fmt.Sprintf("| %#q | %s | %s | %s |\n", key, kind, byDefault, r.describe(parent.Type(), field.Name))
 }

@@ -54,3 +54,4 @@ KubernetesAuth.Verify: By a TokenReview (`review`), or with the cluster's public
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: Kinds of orders that need an [approval](../operations/security.md#approvals), or `forced-transfer`.
 Archive.Region: The bucket's region.
+Policy.Optional: The components that need no leader while none of their candidates runs. It is `true` for all, or has patterns such as `preview-*`. It takes effect once the [upgrade is finished](../operations/upgrade.md).
