@@ -141,6 +141,8 @@ type Alert struct {
 type Clear struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	// Led is set if the alert ends because the leader is known to work.
+	Led bool `json:"led,omitzero"`
 	Decision
 	unknownMembers
 }

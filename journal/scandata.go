@@ -292,5 +292,8 @@ func (d *Alert) scan(s *scanner) {
 func (d *Clear) scan(s *scanner) {
 	d.Name = s.string(`{"name":"`)
 	d.Reason = s.string(`,"reason":"`)
+	if s.has(`,"led":`) {
+		d.Led = s.bool(`,"led":`)
+	}
 	d.Decision = s.decision()
 }

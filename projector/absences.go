@@ -12,7 +12,7 @@ import (
 const rollCallInterval = 5 * time.Second
 
 // recordAbsences makes Poll return the notes on candidates that have fallen silent, departed or returned,
-// and on leaders that are still silent after a restore.
+// and on leaders whose silence no alert records.
 func (c *Core) recordAbsences(work *Work) {
 	l := c.lapses
 	if !c.leases.watchesHeartbeats || c.pendingLapseNotes > 0 || !l.isDue(l.nextRollCall, work) {
@@ -27,11 +27,8 @@ func (c *Core) recordAbsences(work *Work) {
 		for _, a := range g.Absences(l.clock.log, live) {
 			notes = append(notes, lapseNote{group: name, data: &journal.Watch{Absence: &a}})
 		}
-		if c.view.Sequence() < journal.MinRestored {
-			continue
-		}
 		for _, component := range g.Components {
-			if note := g.SilenceAfterRestore(component, live); note != nil {
+			if note := g.SilenceNote(component, l.clock.log, live); note != nil {
 				notes = append(notes, lapseNote{name, component.Name, note})
 			}
 		}

@@ -240,6 +240,10 @@ func (t *Timeline) applyAndReport(r *journal.Record) {
 	t.step = tracker.StepOf(t.view, r, result)
 	t.lookahead.isNeeded = t.lookahead.isNeeded || isObservedGrant(r)
 	t.reportRecord(r, result)
+	for _, t.step = range tracker.RuleChanges(t.view, r, &result) {
+		t.entryTemplate.Group = t.step.Group.Name
+		t.followOthers(nil)
+	}
 }
 
 // countRecord counts a record in the range. The first one sets the start of the

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -153,8 +152,8 @@ func (g *Group) LastLeader(c *Component) *Session {
 	return nil
 }
 
-// DownSince returns the start of a component's present downtime, or zero. Beyond
-// Component.LeaderlessSince it covers a lost leader that has left neither an address nor a candidate.
+// DownSince returns the start of a component's present downtime, or zero. Under older rules that differs
+// from Component.LeaderlessSince for a lost leader that has left neither an address nor a candidate.
 func (g *Group) DownSince(c *Component) time.Time {
 	if c.Term != nil && g.isWorking(c.Term) {
 		return c.LeaderlessSince
@@ -163,6 +162,9 @@ func (g *Group) DownSince(c *Component) time.Time {
 }
 
 func (g *Group) downSince(c *Component) time.Time {
+	if g.has(feature.WantedLeaders) {
+		return c.LeaderlessSince
+	}
 	if g.isLeftover(c) {
 		return time.Time{}
 	}
@@ -176,17 +178,4 @@ func (g *Group) downSince(c *Component) time.Time {
 		return last.Until.time()
 	}
 	return c.LeaderlessSince
-}
-
-// isMissedWithoutAddress reports whether nobody has taken the component down on purpose: its address
-// never arrived in time, or the policy has removed it after a failure.
-func (g *Group) isMissedWithoutAddress(c *Component) bool {
-	if c.HasEnded() || c.IsJob() || c.FromObserver() || policy.IsTemporary(c.Name) || g.hasObservedLeader(c) {
-		return false
-	}
-	if c.Intent == nil {
-		return !g.has(feature.Availability)
-	}
-	isOrderly := c.vacancy().End == journal.EndReleased || c.vacancy().End == journal.EndFinished
-	return !isOrderly && slices.ContainsFunc(c.Sessions, func(s Session) bool { return s.Ended == c.Intent.Sequence })
 }

@@ -16,6 +16,7 @@ func (s scripted) state(t *testing.T) string {
 	s.Live.LastHeartbeat = neverHeard
 	for range 2 { // an absence, and then the departure
 		require.NoError(t, s.Play("decide"))
+		s.note(s.silenceNote())
 		for _, a := range s.group().Absences(s.Now, s.Live) {
 			r := &journal.Record{Sequence: s.View.Sequence() + 1, Time: s.Now, Event: journal.Event{
 				Source: "projector/p", Group: "g", Data: &journal.Watch{Target: "heartbeats", Gap: true, Absence: &a},
@@ -35,6 +36,7 @@ func (s scripted) state(t *testing.T) string {
 
 func TestAvailability(t *testing.T) {
 	const (
+		old     = "takeover 8; "
 		plain   = "grant a S1; confirm; "
 		single  = "join a; " + plain
 		bDies   = aLeads + "wait 5m; silent b; wait 3m; "
@@ -49,14 +51,17 @@ func TestAvailability(t *testing.T) {
 		{"the same by older rules", "takeover 7; " + plain + "grant b S2 follows=*; wait 20s; revoke lost; grant a S3; wait 10s", "led"},
 		{"the service is done", single + "revoke finished; wait 1s", "not-wanted"},
 		{"and is installed again", single + "revoke finished; join b; wait 30s", "down NoLeader"},
-		{"rule Goodbye", single + "revoke released; leave a; wait 30s", "down NoSuccessor"},
-		{"ends the election", single + "revoke released; leave a; wait 15m", "not-wanted"},
-		{"but not under a leader whose agent alone may have left", single + "leave a; wait 24h", "down NoSuccessor"},
-		{"unless it has released its term", single + "release; leave a; wait 15m", "not-wanted"},
-		{"nor after a lost lock", single + "revoke lost; leave a; wait 15m", "down NoLeader"},
-		{"or a successor that failed", single + "revoke shutdown; leave a; join b; leave b failed; wait 15m", "down NoLeader"},
-		{"or one that died", aLeads + "revoke shutdown; leave a; wait 5s; silent b; wait 20m", "down NoLeader"},
-		{"a late successor has its full time", plain + "revoke shutdown; wait 5m; grant b S2; wait 29s", "down"},
+		{"a clean stop", single + "revoke shutdown; leave a; wait 30s", "down NoLeader"},
+		{"stays wanted", single + "revoke shutdown; leave a; wait 24h", "down NoLeader"},
+		{"also without an address", "policy onRevoke=clear; " + plain + "revoke shutdown; wait 24h", "down NoLeader"},
+		{"rule Goodbye of older rules", old + single + "revoke released; leave a; wait 30s", "down NoSuccessor"},
+		{"ends the election", old + single + "revoke released; leave a; wait 15m", "not-wanted"},
+		{"but not under a leader whose agent alone may have left", old + single + "leave a; wait 24h", "down NoSuccessor"},
+		{"unless it has released its term", old + single + "release; leave a; wait 15m", "not-wanted"},
+		{"nor after a lost lock", old + single + "revoke lost; leave a; wait 15m", "down NoLeader"},
+		{"or a successor that failed", old + single + "revoke shutdown; leave a; join b; leave b failed; wait 15m", "down NoLeader"},
+		{"or one that died", old + aLeads + "revoke shutdown; leave a; wait 5s; silent b; wait 20m", "down NoLeader"},
+		{"a late successor has its full time", old + plain + "revoke shutdown; wait 5m; grant b S2; wait 29s", "down"},
 
 		{"rule Departure: a dead standby is a warning", bDies, "led StandbyUnfit"},
 		{"for a time", bDies + "decide; wait 12m", "led"},
@@ -64,7 +69,7 @@ func TestAvailability(t *testing.T) {
 		{"but not one that has promised nothing", single + "join b; silent b; wait 3m", "led"},
 		{"or that is back", bDies + "decide; alive b; health b pass", "led"},
 		{"a replaced leader is no standby", single + "health a pass; silent a; wait 1s; join b; grant b S2 follows=*; confirm; wait 3m", "led"},
-		{"a dead standby spoils no goodbye", bDies + "revoke shutdown; leave a; wait 30s", "down NoSuccessor"},
+		{"a dead standby spoils no goodbye", old + bDies + "revoke shutdown; leave a; wait 30s", "down NoSuccessor"},
 		{"a dead leader is never retired", aLeads + "silent a; silent b; wait 24h", "unknown LeaderSilent"},
 		{"until it is forgotten", aLeads + "silent a; silent b; wait 2m; decide; withdraw ends=true", "not-wanted"},
 
@@ -74,7 +79,7 @@ func TestAvailability(t *testing.T) {
 		{"by an observed system's word", plain + "ready true unfitStandbys=lagging by=observer/o; wait 90s", "led StandbyUnfit"},
 		{"rule LeaderUnhealthy", aLeads + "pause; health a fail; wait 90s", "led LeaderUnhealthy"},
 		{"rule NotObserved", plain + "watch in= gap=true since=@0s; wait 90s", "unknown NotObserved"},
-		{"of one component", plain + "watch gap=true since=@0s reason=unreadable; wait 90s", "unknown NotObserved"},
+		{"of one component, by older rules", old + plain + "watch gap=true since=@0s reason=unreadable; wait 90s", "unknown NotObserved"},
 
 		{"a guarded system has erased its entry", flink + serving + seen + "holder=a entry=null", "down"},
 		{"and restored it", flink + serving + seen + "holder=a entry=null; " + serving, "led"},

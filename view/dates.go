@@ -68,6 +68,7 @@ func (w dateWalk) candidate(k *Candidate) {
 	walkAll(w.in("Early"), k.Early, func(w dateWalk, h *healthBeforeJoin) { w.in("Reported").time(&h.Reported) })
 	w.in("JoinedAt").time(&k.JoinedAt)
 	w.in("FailingSince").time(&k.FailingSince)
+	w.in("FirstFailure").time(&k.FirstFailure)
 	if k.Absence != nil {
 		w.in("Absence.Since").time(&k.Absence.Since)
 	}
@@ -170,6 +171,15 @@ func (w dateWalk) handover(h *Handover) {
 	if h.Failures != nil {
 		w.in("Failures.Since").time(&h.Failures.Since)
 		w.in("Failures.Last").time(&h.Failures.Last)
+	}
+	if h.Need != nil {
+		w.in("Need.UnusedSince").time(&h.Need.UnusedSince)
+		w.in("Need.ChangedAt").time(&h.Need.ChangedAt)
+	}
+	if h.Illness != nil {
+		w.in("Illness.Since").time(&h.Illness.Since)
+		w.in("Illness.From").time(&h.Illness.From)
+		w.in("Illness.Until").time(&h.Illness.Until)
 	}
 	if h.Job != nil {
 		w.in("Job").job(h.Job)

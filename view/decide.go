@@ -293,7 +293,7 @@ func (d *decider) updateFlappingAlert() {
 // leaders.
 func (d *decider) updateOverlappingTermsAlert() {
 	for _, o := range d.component.handoverState().Overlaps {
-		if o.Beside == 0 && !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
+		if o.Beside == 0 && !d.group.isRetired(d.component) && !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
 			if d.mayFindLapse(o.Since) {
 				return
 			}

@@ -38,7 +38,7 @@ func (k *Candidate) SilentSince() time.Time {
 	return time.Time{}
 }
 
-// goneAfter is the time for which journald expects a silent candidate, or a service that has stopped in order, to return.
+// goneAfter is the time for which journald expects a silent candidate to return.
 func (g *Group) goneAfter() time.Duration { return 10 * time.Duration(g.Policy.Health.StaleAfter) }
 
 // Absences returns the notes on the group's candidates that the active instance must store.
@@ -100,18 +100,17 @@ func (g *Group) replacementOf(k *Candidate, isTaken map[string]bool) string {
 	return first.Name
 }
 
-// isMissed reports whether an absent candidate has an election that has neither ended, nor been stopped in order since.
+// isMissed reports whether an absent candidate has an election that is wanted.
+// Under older rules that is one that has neither ended, nor been stopped in order since.
 func (g *Group) isMissed(k *Candidate) bool {
 	return slices.ContainsFunc(k.Components, func(name string) bool {
 		c := g.Components[name]
+		if g.has(feature.WantedLeaders) {
+			return c != nil && g.recordedDemand(c) == wanted
+		}
 		end := c.vacancy().End
 		return !c.HasEnded() && end != journal.EndFinished && (end != journal.EndReleased || k.hasWaitedFor(c))
 	})
-}
-
-// hasWaitedFor reports whether an absent candidate was still alive during the present downtime.
-func (k *Candidate) hasWaitedFor(c *Component) bool {
-	return !c.LeaderlessSince.IsZero() && k.SilentSince().Sub(c.LeaderlessSince) > -clockTolerance
 }
 
 func (f *recordApplier) applyAbsence(d *journal.Absence) {
@@ -144,9 +143,18 @@ func (f *recordApplier) setAbsence(k *Candidate, a *absence) {
 	for _, name := range k.Components {
 		if c := f.group.Components[name]; c != nil {
 			c.isCachedHashValid = false
+			f.followAbsence(c)
 		}
 	}
 	f.view.Requeue(f.group.Name, k.Name)
+}
+
+// followAbsence makes the record concern a component if a candidate's death or return changes whether it is wanted.
+func (f *recordApplier) followAbsence(c *Component) {
+	g := f.group
+	if g.has(feature.WantedLeaders) && (!g.isLed(c) || c.IsSilent()) && g.demand(c, func(*Candidate) bool { return false }) != wanted {
+		f.affectedComponents = append(f.affectedComponents, c)
+	}
 }
 
 // noteArrival is called before a join takes effect.

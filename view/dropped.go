@@ -66,6 +66,8 @@ func (d *decider) updateOrderDroppedAlert() {
 	switch last := d.lastDroppedOrder(); {
 	case last == nil:
 		d.clearAlert(alertOrderDropped, "there is a newer order", 0)
+	case d.component != nil && d.group.isRetired(d.component):
+		d.clearAlert(alertOrderDropped, "the election has ended", 0)
 	case d.deadlinePassed(last.At.Add(droppedShownFor)):
 		d.clearAlert(alertOrderDropped, "an hour has passed; the order stays dropped", 0)
 	default:

@@ -346,15 +346,3 @@ func sessionID(seed []byte) string {
 	b[8] = b[8]&0x3f | 0x80 // variant 0b10
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
-
-// updateUnhealthyLeaderAlert keeps the alert SoleUnhealthy active while the
-// leader is a failing candidate that was elected for lack of a better one.
-func (d *decider) updateUnhealthyLeaderAlert() {
-	if t := d.component.Term; t != nil && t.Sole {
-		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string {
-			return t.Candidate + " is unhealthy, and was elected because no standby was healthy"
-		})
-		return
-	}
-	d.clearAlert(alertSoleUnhealthy, "the leader is healthy again, or has been replaced", 0)
-}

@@ -132,8 +132,9 @@ func (g *Group) changesFailedTerms(p *Proposal) bool {
 func (d *decider) updateCandidateFailingAlert() {
 	g := d.group
 	var names []string
+	isInUse := func(name string) bool { return !g.isRetired(g.Components[name]) }
 	for _, k := range g.Candidates {
-		if g.hasFailedTerms(k) && !d.deadlinePassed(g.forgivenAt(k.Failed)) {
+		if g.hasFailedTerms(k) && (k.Components == nil || slices.ContainsFunc(k.Components, isInUse)) && !d.deadlinePassed(g.forgivenAt(k.Failed)) {
 			names = append(names, k.Name)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // failureSeries describes the terms of a component that have failed in a row, each but the first soon
@@ -18,17 +19,25 @@ type failureSeries struct {
 	Epoch  uint64    `json:"epoch"` // of the last term
 	Count  int       `json:"count"`
 	Report string    `json:"report,omitzero"` // the last failure in words, unless it was a lapse
+
+	// Older rules set none of these.
+	Holders   []string        `json:"holders,omitempty"`
+	Relapses  int             `json:"relapses,omitzero"`
+	Unnoticed policy.Duration `json:"unnoticed,omitzero"` // how long the last stop may have taken to show
 }
 
-// maxSettleTime is the longest time for which a term must work to end a crash loop.
+// maxSettleTime is the longest time within which a term counts as having ended at once.
 const maxSettleTime = 10 * time.Second
 
 func (g *Group) settleTime() time.Duration {
 	return min(maxSettleTime, time.Duration(g.Policy.LeaderlessAfter))
 }
 
-// IsLoop takes one more lapse than reported failures, since one outage may end two leases.
+// IsLoop reports whether the series is a crash loop. Older rules took two reported failures, or three lapses.
 func (s *failureSeries) IsLoop() bool {
+	if s != nil && s.Holders != nil {
+		return s.Relapses >= loopRelapses
+	}
 	return s != nil && (s.Count > 2 || (s.Count == 2 && s.Report != ""))
 }
 
@@ -46,6 +55,9 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 		return
 	}
 	c.endRun(reason)
+	if reason == reasonJobFinished {
+		f.noteFinished(c)
+	}
 	end := journal.EndFailed
 	switch {
 	case journal.IsFailure(reason):
@@ -65,6 +77,10 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 func (f *recordApplier) countFailure(c *Component, report string) {
 	h, t := c.mutableHandover(), c.Term
 	if h.Failures != nil && h.Failures.Epoch == t.Epoch {
+		return
+	}
+	if f.group.has(feature.WantedLeaders) {
+		f.countShortTerm(c, t.StoppedAt(), report, false)
 		return
 	}
 	if h.Failures == nil || t.workTime() >= f.group.settleTime() || f.group.wasBlindSince(c, h.Failures.Last) {
@@ -94,38 +110,11 @@ func (f *recordApplier) noteRevokeReason(d *journal.Revoke) {
 	}
 }
 
-// endFailureSeries is called at the end of the open term. One that has worked and not failed ends the series.
-func (c *Component) endFailureSeries() {
-	if h := c.Handover; h != nil && h.Failures != nil && h.Failures.Epoch != c.Term.Epoch && c.Term.Began != 0 {
-		h.Failures = nil
-	}
-}
-
 // hasReportedLoss reports whether the gap has begun with a holder's report of a failure or of a lost lease.
 func (f *recordApplier) hasReportedLoss() bool {
 	c, v := f.component, f.component.vacancy()
 	isLost := v.End == journal.EndLapsed && v.StoppedBy.IsZero() && c.Term.Released
 	return f.group.has(feature.Failures) && (v.End == journal.EndFailed || isLost)
-}
-
-// crashLoopSince returns the start of the crash loop that counts for rule NoLeader, or zero.
-func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
-	g, c, s := d.group, d.component, d.component.handoverState().Failures
-	if !s.IsLoop() || !d.group.needsLeader(c) {
-		return time.Time{}
-	}
-	if t := c.Term; t != nil && t.Epoch != s.Epoch && t.Began != 0 {
-		hasSettled := t.workTime() >= g.settleTime() || (t.Stopped == 0 && d.deadlinePassed(t.Began.time().Add(g.settleTime())))
-		if hasSettled {
-			return time.Time{}
-		}
-	}
-	// A term that works may be the recovery, so the alert does not become due during it.
-	observed := s.Last.Sub(maxTime(s.Since, g.lastUnobservedTime(c)))
-	if isLeaderless || isAlertActive(c.Alerts, alertNoLeader) || observed >= time.Duration(g.Policy.LeaderlessAfter) {
-		return s.Since
-	}
-	return time.Time{}
 }
 
 // describeOutage returns the reason of the alert NoLeader.

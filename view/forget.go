@@ -235,6 +235,9 @@ func (f *recordApplier) dropCandidate(k *Candidate) {
 	f.queueComponentsOfCandidate(k)
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)
+		for _, name := range k.Components {
+			f.noteContention(f.group.Components[name])
+		}
 	}
 	delete(f.group.Candidates, k.Name)
 }

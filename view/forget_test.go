@@ -43,7 +43,7 @@ func TestAForgottenNameReturns(t *testing.T) {
 	term := func(session string) journal.Event {
 		grant := event(&journal.Grant{Candidate: "a", Session: session})
 		require.Equal(t, view.Applied, apply(grant))
-		require.Equal(t, view.Applied, apply(event(&journal.Revoke{Session: session, Reason: "shutdown"})))
+		require.Equal(t, view.Applied, apply(event(&journal.Revoke{Session: session, Reason: "finished"})))
 		return grant
 	}
 	afterAnHour := func(live view.Liveness) (events []journal.Event) {

@@ -30,6 +30,9 @@ type Vacancy struct {
 	// StoppedBy is set if only the old leader's last renewal is known. It may
 	// have worked until this time.
 	StoppedBy time.Time `json:"stoppedBy,omitzero"`
+
+	// The other fields are only set up to version 8 of the rules.
+
 	// NeededSince is the join of the first candidate after an orderly end.
 	NeededSince time.Time `json:"neededSince,omitzero"`
 	// LeftAt is the last leave of a candidate after an orderly end.
@@ -73,7 +76,9 @@ type TermNotes struct {
 	// RepeatedBy is the sequence of the newest repetition of its grant. IsRepeated is set once these are regular.
 	RepeatedBy uint64 `json:"repeatedBy,omitzero"`
 	IsRepeated bool   `json:"repeated,omitzero"`
-	// RestartedAt is the join of the holder's newest process, if that came while its yield was blocked.
+	// SilencedBy is the sequence of the record that has found the holder silent, until it is heard again.
+	SilencedBy uint64 `json:"silencedBy,omitzero"`
+	// RestartedAt is the join of the holder's newest process, if that came while it was kept in bad health.
 	RestartedAt time.Time `json:"restartedAt,omitzero"`
 }
 
@@ -267,7 +272,7 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 		c.mutableHandover().Vacancy = new(v)
 	}
 	if v.End == journal.EndDeleted {
-		f.endElection()
+		f.noteDeletion()
 	}
 }
 
@@ -352,19 +357,6 @@ func (g *Group) lastChange(c *Component) time.Time {
 	return since
 }
 
-// noteCleared keeps a component without candidates in need of a leader, although a revoke has removed its address.
-func (f *recordApplier) noteCleared(d *journal.Revoke) {
-	c, v := f.component, f.component.Vacancy()
-	isLoss := (d.Reason == reasonLockLost || d.Reason == reasonExpired) && d.Decision == nil && v.End == ""
-	if f.group.has(feature.FactualAlerts) && f.group.Policy.Election != policy.Managed {
-		isLoss = isLoss || f.group.isMissedWithoutAddress(c)
-	}
-	if isLoss && !c.HasCandidates() && f.group.has(feature.Failures) {
-		v.IsCleared, v.RecordedAt = true, f.view.time
-		c.mutableHandover().Vacancy = new(v)
-	}
-}
-
 // LeaderlessUntil returns the time at which a gap ended, given the time of the
 // record that ended it. The result is earlier if that record was late.
 func (c *Component) LeaderlessUntil(now time.Time) time.Time {
@@ -373,6 +365,8 @@ func (c *Component) LeaderlessUntil(now time.Time) time.Time {
 		return c.Handover.EndedAt
 	case t != nil && t.Began != 0 && t.Stopped == 0:
 		return t.Began.time()
+	case c.LeaderlessSince.IsZero() && c.Epoch != 0 && !c.need().ChangedAt.IsZero(): // no leader is wanted any more
+		return c.need().ChangedAt
 	case t != nil && c.FromObserver():
 		return t.Since
 	}
@@ -383,29 +377,47 @@ func (c *Component) LeaderlessUntil(now time.Time) time.Time {
 // lists leave it out (rule ElectionEnd).
 func (c *Component) HasEnded() bool { return c.Handover != nil && !c.Handover.EndedAt.IsZero() }
 
+// isRetired reports whether the warnings about a component, which is nil once it is forgotten, end with its election.
+func (g *Group) isRetired(c *Component) bool {
+	return g.has(feature.WantedLeaders) && (c == nil || c.HasEnded())
+}
+
 func (f *recordApplier) endElection() {
 	c := f.component
+	if c.need().IsEndInferred {
+		c.Handover.Need.IsEndInferred = false
+	}
 	if !f.group.has(feature.ElectionEnd) || c.HasEnded() {
 		return
 	}
 	h := c.mutableHandover()
-	h.EndedAt = cmp.Or(f.group.unwantedSince(c), maxTime(f.occurredAt, c.LeaderlessSince))
+	f.markEnded(c, cmp.Or(f.group.unwantedSince(c), maxTime(f.occurredAt, c.LeaderlessSince)))
 	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, nil, ""
+}
+
+func (f *recordApplier) markEnded(c *Component, at time.Time) {
+	c.mutableHandover().EndedAt = at
 	if f.group.has(feature.Availability) && len(f.group.Alerts) > 0 {
 		f.view.queue.add(f.group, nil) // nobody misses its candidates any more
 	}
 	if c.Term != nil && c.IsSilent() && f.group.has(feature.Availability) {
-		f.markOvertaken() // or a reinstall would find the dead leader still in office
+		f.markOvertaken(c) // or a reinstall would find the dead leader still in office
 	}
 	if i := c.OpenInterruption(); i != nil {
 		i.Until = f.view.time
 	}
 }
 
-// reopen continues an election that has ended. The terms before its end don't
-// count for rule LeaderFlapping, since a mutex has one for each use.
+// reopen is called when an election is used, and continues one that has ended. The terms before
+// its end don't count for rule LeaderFlapping, since a mutex has one for each use.
 func (f *recordApplier) reopen(c *Component) {
-	if c != nil && c.HasEnded() {
+	if c == nil || c.Handover == nil {
+		return
+	}
+	if f.group.isRetired(c) {
+		f.view.queue.add(f.group, nil) // its candidates count again
+	}
+	if c.Handover.Need = nil; c.HasEnded() {
 		c.Handover.EndedAt = time.Time{}
 		c.Terms = keepNewest(c.Terms, 1)
 	}
@@ -414,12 +426,17 @@ func (f *recordApplier) reopen(c *Component) {
 // updateLockAbandonedAlert keeps the alert LockAbandoned active until somebody
 // takes the lock or ends its election.
 func (d *decider) updateLockAbandonedAlert() {
-	c := d.component
-	if c.vacancy().End != journal.EndAbandoned || c.LeaderlessSince.IsZero() {
+	c, since := d.component, d.component.LeaderlessSince
+	if d.group.has(feature.WantedLeaders) {
+		if since = c.need().UnusedSince; !since.IsZero() && d.group.recordedDemand(c) != unused {
+			since = time.Time{}
+		}
+	}
+	if c.vacancy().End != journal.EndAbandoned || since.IsZero() {
 		d.clearAlert(alertLockAbandoned, "somebody leads, or the election has ended", 0)
 		return
 	}
 	d.raiseAlert(alertLockAbandoned, c.leadershipLossSequence(), func() string {
-		return "nobody has led since " + formatTime(c.LeaderlessSince) + "; if nobody should, `journald forget` ends the election"
+		return "nobody has led since " + formatTime(since) + "; if nobody should, `journald forget` ends the election"
 	})
 }

@@ -162,7 +162,7 @@ func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgem
 		}
 		f.endPredecessor(n)
 		if c.isOvertakenBy(n) {
-			f.markOvertaken()
+			f.markOvertaken(c)
 		}
 		c.keepClaim(n)
 		return result
@@ -254,13 +254,13 @@ func (f *recordApplier) endPredecessor(n *claim) {
 	c.markOver(n.Follows)
 	c.endOverlap(n.Follows)
 	if c.Term != nil && c.Term.Session == n.Follows {
-		f.markOvertaken()
+		f.markOvertaken(c)
 	}
 }
 
 // markOvertaken notes that the open term is over, although its successor has opened none.
-func (f *recordApplier) markOvertaken() {
-	if t := f.component.Term; t.notes().OvertakenBy == 0 {
+func (f *recordApplier) markOvertaken(c *Component) {
+	if t := c.Term; t.notes().OvertakenBy == 0 {
 		t.mutableNotes().OvertakenBy = f.record.Sequence
 	}
 }

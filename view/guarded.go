@@ -73,7 +73,7 @@ func (f *recordApplier) followGuardedWork(d *journal.Watch, previous *journal.Le
 		f.wantSuccessor(c)
 	}
 	if d.Vacant == journal.EndDeleted && c.Epoch != 0 && !f.group.isLed(c) {
-		f.endElection()
+		f.noteDeletion()
 	}
 }
 

@@ -91,11 +91,12 @@ func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
 	case c.Term != nil || c.SupersededAfter(d.Since) != nil:
 		return f.applyLateGap(d)
 	case d.Vacant == journal.EndDeleted:
-		f.endElection()
+		f.noteDeletion()
 	case h.Vacancy == nil:
 		f.reopen(c)
 		h.Vacancy = &Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time}
 		c.LeaderlessSince = minTime(d.Since.UTC(), f.view.time)
+		f.noteLockEnd(d.Vacant)
 	}
 	return nil
 }
@@ -108,6 +109,7 @@ func (f *recordApplier) applyUnknownLeader(d *journal.Watch) {
 	case d.Until.IsZero() && open == nil:
 		i := Interruption{Observer: d.Target, Since: since, Reason: d.Reason}
 		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
+		f.noteContention(c)
 	case open == nil:
 	case d.Until.IsZero() && c.IsSilent(): // it now lasts until the observer knows more
 		open.Observer, open.Reason = d.Target, d.Reason

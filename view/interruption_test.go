@@ -58,7 +58,7 @@ func TestTermThatMeetsAnInterruptionMakesNoCrashLoop(t *testing.T) {
 			add("c", &journal.Confirm{Candidate: name, Session: name, Address: name, Attempt: 1})
 		}
 		add("", &journal.Takeover{Instance: "p", Rules: view.Rules})
-		for _, name := range []string{"a", "b", "c"} {
+		for _, name := range []string{"z", "a", "b", "c"} {
 			lead(name)
 			lastSeen := now.Add(time.Second)
 			if name == "c" && isInterrupted {

@@ -72,6 +72,8 @@ type Candidate struct {
 
 	// FailingSince is the time at which its rank last became "fail".
 	FailingSince time.Time `json:"failingSince,omitzero"`
+	// FirstFailure is the time of the first failed run since it last was healthy.
+	FirstFailure time.Time `json:"firstFailure,omitzero"`
 	// Absence is set while it sends none of the signs of life that it has promised (rule Departure).
 	Absence *absence `json:"absence,omitzero"`
 	// JoinedAt is the time at which its name became a member. IsReplacement is set once it has taken an absent one's place.
@@ -319,6 +321,7 @@ func (k *Candidate) startIncarnation(incarnation string) {
 	k.Joined = 0
 	k.Silent = nil
 	k.HeldDown = nil
+	k.FirstFailure = time.Time{}
 
 	// Start from the health runs that arrived ahead of the join, if any.
 	var early healthBeforeJoin
@@ -357,6 +360,18 @@ func (f *recordApplier) applyLeave(d *journal.Leave) judgement {
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true
 	return f.appliedResult()
+}
+
+// noteLeave takes what a candidate's leave says about its components.
+func (f *recordApplier) noteLeave(k *Candidate, reason string) {
+	for _, name := range k.Components {
+		c := f.group.Components[name]
+		if last := c.LastEndedTerm(); last != nil && last.Candidate == k.Name {
+			f.noteOvertakenStop(c, last)
+		}
+		f.noteContention(c)
+		f.noteGoodbye(c, reason)
+	}
 }
 
 // releaseTerms records that a candidate has released its terms by leaving a
@@ -408,6 +423,9 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) judgement {
 	k.Silent = nil
 	f.setAbsence(k, nil)
 	f.noteRank(k, before.overall)
+	if f.group.has(feature.WantedLeaders) {
+		k.noteFirstFailure(before.overall == healthFail || before.lastHealthRunFailed, f.view.time)
+	}
 	f.noteRecovery(k)
 	if d.Status == healthPass {
 		f.noteHealthPassed(k)

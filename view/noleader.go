@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -10,51 +9,50 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-const somebodyLeads = "there is a leader, or none is needed"
-
-// updateNoLeaderAlert raises the alert NoLeader once a component has been
-// without a leader for longer than the policy allows, and clears it afterwards.
-func (d *decider) updateNoLeaderAlert() {
+// pageNoLeader keeps the page for a wanted component that nobody leads, or whose leaders keep failing.
+func (d *decider) pageNoLeader() {
 	g, c := d.group, d.component
-	if state, _ := g.Availability(c); state == NotKnown && !c.IsSilent() {
-		return // the election can't be observed, so there may well be a leader
-	}
-
-	since := d.leaderlessSince()
-	isLeaderless := !since.IsZero()
-	if isLeaderless && g.has(feature.Downtime) && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
-		return // a holder that does not report may have followed the service
-	}
-	if isLeaderless && d.hasLasted(since) {
-		d.raiseNoLeaderAlert(since)
+	if d.keepPage(alertNoLeader) {
 		return
 	}
-
-	if i := slices.IndexFunc(c.Alerts, func(a Alert) bool { return a.Name == alertNoLeader }); i >= 0 {
-		d.clearNoLeaderAlert(&c.Alerts[i], since)
+	since := c.LeaderlessSince
+	if c.Term != nil {
+		since = earliest(since, d.lapseSince())
+	}
+	looping := d.loopingSince(!since.IsZero() && !since.After(d.now))
+	if since.IsZero() && looping.IsZero() || g.isProofOwed(c) || c.FromObserver() && len(g.Unobserved) > 0 {
+		return // if the election can't be observed, rule LeaderUnknown applies
+	}
+	if looping.IsZero() && g.mayHaveUnreportedLeader(c) {
+		d.delay = max(d.delay, time.Duration(g.Policy.Health.StaleAfter))
+	}
+	waitBegins := earliest(looping, maxTime(since, g.lockExpiry(c)))
+	if d.isPageDue(waitBegins) && d.deadlinePassed(d.catchUpTime()) && d.isWanted() && !d.worksWithoutAgent() {
+		d.raiseNoLeaderAlert(earliest(looping, since))
 	}
 }
 
-// clearNoLeaderAlert is called if a leader is not overdue. since is the start of the present gap, or zero.
-func (d *decider) clearNoLeaderAlert(alert *Alert, since time.Time) {
-	g, c, isLeaderless := d.group, d.component, !since.IsZero()
-	grantedSinceAlert := c.Epoch > alert.Sequence
-	if t := c.Term; t != nil && g.has(feature.Failures) && !t.HasLapsed() && t.ConfirmedBy > alert.Sequence {
-		grantedSinceAlert = true
+// mayHaveUnreportedLeader reports whether the lock of a reported election is out of sight, or has a holder without a term.
+func (g *Group) mayHaveUnreportedLeader(c *Component) bool {
+	lock := c.observedLock()
+	return g.Policy.Election != policy.Managed && (len(g.Unobserved) > 0 || (lock != nil && lock.Holder != nil && c.Term == nil))
+}
+
+// lockExpiry returns the time before which nobody could take an observed lock from the last leader, or zero.
+func (g *Group) lockExpiry(c *Component) time.Time {
+	lock, last, expiry := c.observedLock(), c.LastEndedTerm(), c.vacancy().StoppedBy
+	isObserved := lock != nil || c.FromObserver() || g.Policy.Authority == policy.Backend
+	if !isObserved || g.Policy.Election == policy.Managed || last != g.LastLeader(c) { // a winner that never works buys no time
+		return time.Time{}
 	}
-	switch {
-	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
-		d.clearAlert(alertNoLeader, somebodyLeads, 0)
-	case !isLeaderless:
-	// This instance has just taken over, and can't tell yet whether the holder
-	// is renewing its lease. The alert NoLeader stays until it can.
-	case grantedSinceAlert:
-		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
-	case g.has(feature.Failures) && g.Policy.Election == policy.Managed && g.Configured < alert.Sequence:
-		// The policy is the same. The alert has counted from a heartbeat that has been replaced since.
-	case since.Before(alert.Since), since.Equal(alert.Since) && !g.has(feature.LastRenewal):
-		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
+	if lock != nil {
+		expiry = maxTime(expiry, lock.LapsedAt)
 	}
+	if last != nil && expiry.After(last.Period().Until) && c.Workload().IsWanted {
+		// After a scale-up from zero, client-go waits for a whole lease, however long ago that has expired.
+		return maxTime(expiry, c.LeaderlessSince.Add(expiry.Sub(last.Period().Until)))
+	}
+	return expiry
 }
 
 // lateReportsWithin is the time in which the rest of a series of late reports
@@ -99,38 +97,10 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
 		alert.Reason += ": " + t.Candidate + " holds the lock, but " + truncate(t.ReadyReason)
 	}
+	if d.group.has(feature.WantedLeaders) {
+		alert.Reason += "; " + d.whyNobodyLeads()
+	}
 	d.decidedEvents, d.causeSequences = []journal.Data{alert}, sequenceAsCauseList(c.leadershipLossSequence())
-}
-
-// leaderlessSince returns the time since which the component is known to have
-// lacked a leader, or zero if it has one or needs none.
-func (d *decider) leaderlessSince() time.Time {
-	c := d.component
-	since := c.LeaderlessSince
-	if state, _ := d.group.Availability(c); state == NotWanted && d.group.has(feature.Availability) {
-		since = time.Time{}
-	}
-	if !d.group.isSuccessorOverdue(c) && !d.hasLapsedBeforeWork() {
-		since = time.Time{}
-	}
-
-	// The journal doesn't show an expired lease until the term is revoked.
-	if c.Term != nil && d.group.needsLeader(c) {
-		since = earliest(since, d.lapseSince())
-	}
-	since = earliest(since, d.crashLoopSince(!since.IsZero() && !since.After(d.now)))
-	if since.IsZero() {
-		return since
-	}
-
-	// There may have been a leader while the election was not observed.
-	return maxTime(maxTime(since, c.vacancy().NeededSince), d.group.lastUnobservedTime(c))
-}
-
-// hasLapsedBeforeWork reports whether the gap is older than the open term, whatever confirm has arrived since.
-func (d *decider) hasLapsedBeforeWork() bool {
-	t := d.component.Term
-	return t != nil && d.group.has(feature.Failures) && t.HasLapsed() && t.Began == 0 && !d.leaseExpiredSince().IsZero()
 }
 
 // lapseSince returns the time from which the expired lease of the open term counts, or zero. That is

@@ -40,6 +40,8 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 	case kind == watchkind.Interruption, f.component == nil:
 		f.applyObserverInterruption(d)
 		f.view.queue.add(f.group, nil)
+	case kind == watchkind.UnknownLeader && d.Sequence != 0 && f.role == journal.RoleProjector && f.group.has(feature.WantedLeaders):
+		f.applySilenceNote(d)
 	case kind == watchkind.UnknownLeader:
 		f.applyUnknownLeader(d)
 	case kind == watchkind.Lapse && f.role == journal.RoleProjector: // only journald knows the leases

@@ -156,6 +156,7 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c, old := f.component, *f.component.Term
 	before, leaderlessSince := *c.handoverState(), c.LeaderlessSince
 	c.markOver(old.Session)
+	c.mutableHandover().Failures = nil // a new name is no short term
 	f.supersedeTerm(d.Candidate, originVouched)
 	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}
 	if d.Session == old.Session {

@@ -370,7 +370,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 		c.exemptIgnoredYieldFromRateLimit()
 	}
 	if d.Name == alertLeaderSilent && c != nil && f.group.has(feature.SignsOfLife) {
-		f.group.beginSilence(c, minTime(d.Proven, f.view.time))
+		f.noteSilent(d.Proven)
 	}
 	if d.Name == alertTwoHolders && c != nil && f.group.has(feature.TwoHolders) {
 		c.beginDispute(d, f.view.time)
@@ -415,13 +415,24 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 		f.allComponentsNeedEvaluation = true
 	} else {
 		f.component.resetStateBehindAlert(d.Name, f.view.time)
-		t := f.component.Term
-		mayWork := t != nil && (!f.group.has(feature.Failures) || (t.Confirmed && f.group.needsLeader(f.component)))
-		if d.Reason == somebodyLeads && mayWork && t.HasLapsed() && !t.Released && !f.component.HasEnded() {
-			f.beginWork(f.component, f.view.time) // it has renewed its lease after all
-		}
+		f.noteRecoveredLeader(d)
 	}
 	return f.appliedResult()
+}
+
+// noteRecoveredLeader takes what only the heartbeats have shown: that a silent or lapsed leader is back.
+func (f *recordApplier) noteRecoveredLeader(d *journal.Clear) {
+	c, t := f.component, f.component.Term
+	isHeard, isRenewed := d.Led, d.Led
+	if !f.group.has(feature.WantedLeaders) {
+		isHeard, isRenewed = d.Name == alertLeaderSilent, t != nil && f.showedWork(d)
+	}
+	if isHeard {
+		c.noteHeard(f.view.time)
+	}
+	if isRenewed && t != nil && t.HasLapsed() && !t.Released && !c.HasEnded() {
+		f.beginWork(c, f.view.time)
+	}
 }
 
 // resetStateBehindAlert resets the state that has led to an alert, when the
@@ -429,8 +440,6 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 // last two, and one more can raise the alert again.
 func (c *Component) resetStateBehindAlert(alert string, now time.Time) {
 	switch {
-	case alert == alertLeaderSilent:
-		c.endSilence(now)
 	case alert == alertTwoHolders:
 		c.endDispute(now)
 	case alert == alertPublishedDrift:

@@ -376,7 +376,9 @@ func TestWakeIsNotLate(t *testing.T) {
 		before := at.Sub(g.now)
 		for range 4 {
 			early := g.now.Add(time.Duration(rapid.Int64Range(0, int64(before)-1).Draw(t, "early")))
-			require.Empty(t, restoreCopy(t, g.view).Decide(early, g.live, neverBusy), "at %s, where nothing was to come before %s", early, at)
+			for _, p := range restoreCopy(t, g.view).Decide(early, g.live, neverBusy) {
+				t.Fatalf("%+v at %s, where nothing was to come before %s", p.Data[0], early, at)
+			}
 		}
 		require.Empty(t, restoreCopy(t, g.view).Decide(at.Add(-1), g.live, neverBusy))
 	})

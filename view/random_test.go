@@ -538,11 +538,13 @@ func stateOf(t require.TestingT, v *view.View) string {
 // decideAll applies decisions until there are none.
 func (g *generator) decideAll() {
 	current, _ := g.view.Projector()
+	var decided []string
 	for range 100 {
 		all := g.view.Decide(g.now, g.live, neverBusy)
 		if len(all) == 0 {
 			return
 		}
+		decided = append(decided, fmt.Sprintf("%+v", all[0].Data[0]))
 		for _, p := range all {
 			for _, e := range p.Events("projector/p", current, g.now) {
 				_, result := g.add(e)
@@ -550,5 +552,5 @@ func (g *generator) decideAll() {
 			}
 		}
 	}
-	require.Fail(g.t, "the decisions do not end")
+	require.Fail(g.t, "the decisions do not end", "%q", decided[len(decided)-2:])
 }

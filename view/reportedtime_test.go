@@ -67,8 +67,8 @@ func TestSlowClockIsNoDelay(t *testing.T) {
 func TestNoLeaderWaitsAfterAStall(t *testing.T) {
 	l := newVacantLock(t)
 	live := view.Liveness{ResumedAt: l.now}
-	require.Empty(t, l.Decide(l.now, live, neverBusy))
-	require.Len(t, l.Decide(l.now.Add(3*time.Second), live, neverBusy), 1)
+	require.Empty(t, l.Decide(l.now.Add(29*time.Second), live, neverBusy))
+	require.Len(t, l.Decide(l.now.Add(30*time.Second), live, neverBusy), 1)
 }
 
 // A service's grant can be faster than the observer's word on its predecessor (rule OverlappingTerms).

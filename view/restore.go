@@ -1,10 +1,8 @@
 package view
 
 import (
-	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -50,31 +48,6 @@ func (c *Component) isNews(data journal.Data) bool {
 		return true // alerts must not stay silent if the last leader stops
 	}
 	return false
-}
-
-// SilenceAfterRestore returns the note that keeps a leader unknown for as long as
-// its alert LeaderSilent lasts, or nil if none is due.
-//
-// The lost time takes the place of a silence, because a successor may be in the
-// targets. A target that still shows the silent leader ends the lost time, but is
-// no sign of life. So the silence continues where the lost time has ended.
-func (g *Group) SilenceAfterRestore(c *Component, live Liveness) *journal.Watch {
-	all := c.handoverState().Interruptions
-	if len(all) == 0 || !g.has(feature.SignsOfLife) {
-		return nil
-	}
-	last, raised := &all[len(all)-1], alertSequence(c.Alerts, alertLeaderSilent)
-	if raised == 0 && c.IsSilent() && strings.HasSuffix(last.Reason, hasBeenSilent) {
-		// A note is never void, so it may land after the alert's end. A period without a length takes it back.
-		return &journal.Watch{Target: silenceObserver, Gap: true, Since: last.Since, Until: last.Since, Reason: last.Reason}
-	}
-	if last.Observer != RestoreObserver || last.Until.IsZero() || !g.isLed(c) || raised < c.Term.Epoch {
-		return nil
-	}
-	if d := (decider{group: g, liveness: live}); g.isSeenInLock(c) || d.wasHeardSince(g.Reporter(c.Term), raised) {
-		return nil // the alert is about to end
-	}
-	return &journal.Watch{Target: silenceObserver, Gap: true, Since: last.Until, Reason: c.Term.Candidate + hasBeenSilent}
 }
 
 // isOnlyInBackup reports whether the first election after a restore still waits for a candidate

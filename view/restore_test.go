@@ -52,7 +52,7 @@ func restored(t *testing.T, backup, news string) scripted {
 	return s
 }
 
-func (s scripted) silenceNote() *journal.Watch { return s.group().SilenceAfterRestore(s.web(), s.Live) }
+func (s scripted) silenceNote() *journal.Watch { return s.group().SilenceNote(s.web(), s.Now, s.Live) }
 
 func (s scripted) note(d *journal.Watch) {
 	if d == nil {
@@ -109,6 +109,7 @@ func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
 		require.False(t, s.web().IsSilent(), news)
 
 		s.note(note) // as if the news had overtaken it
+		require.NoError(t, s.Play("health a pass"))
 		s.note(s.silenceNote())
 		require.False(t, s.web().IsSilent(), news)
 		require.Nil(t, s.silenceNote())

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -30,12 +31,15 @@ func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }
 func (v *View) Rules() int { return v.rulesVersion }
 
 // setRulesVersion sets the version of the rules for the following records.
-func (v *View) setRulesVersion(version int) {
+func (v *View) setRulesVersion(version int, takeover *journal.Record) {
 	if version == v.rulesVersion {
 		return
 	}
 	beginsTermOrder := feature.TermOrder.In(version) && !feature.TermOrder.In(v.rulesVersion)
 	beginsSignsOfLife := feature.SignsOfLife.In(version) && !feature.SignsOfLife.In(v.rulesVersion)
+	if feature.WantedLeaders.In(version) && !feature.WantedLeaders.In(v.rulesVersion) {
+		v.assumeDemands()
+	}
 	v.rulesVersion = version
 	v.stateVersion = max(v.stateVersion, min(oldestSnapshotVersion+version-1, Version))
 
@@ -44,9 +48,10 @@ func (v *View) setRulesVersion(version int) {
 	for _, g := range v.groups {
 		g.rulesVersion = version
 		g.hashCache.valid = false
+		f := recordApplier{view: v, record: takeover, group: g, occurredAt: v.time}
 		for _, c := range g.Components {
 			c.isCachedHashValid = false
-			c.updateLeaderless(g, v.time)
+			f.updateAvailability(c)
 			if beginsTermOrder {
 				g.assumeClaim(c)
 			}

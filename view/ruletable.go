@@ -33,6 +33,7 @@ const (
 	alertNoSuccessor        = "NoSuccessor"
 	alertNotObserved        = "NotObserved"
 	alertTwoHolders         = "TwoHolders"
+	alertLeaderUnknown      = "LeaderUnknown"
 )
 
 // rule is a row of the tables below. The first row with a decision wins, so a new row goes to the end.
@@ -51,19 +52,19 @@ var (
 	componentRules = []rule{
 		{apply: (*decider).decideManagedElection},
 		{apply: (*decider).decideYield},
-		{alertYieldBlocked, critical, nil, (*decider).clearYieldBlockedAlert, 0}, // decideYield raises it
-		{alertLeaderSilent, critical, staleAfter, (*decider).updateLeaderSilentAlert, 0},
-		{alertNoLeader, critical, leaderlessAfter, (*decider).updateNoLeaderAlert, 0},
+		{alertYieldBlocked, critical, nil, replacing(nil, (*decider).clearYieldBlockedAlert), 0}, // see LeaderUnhealthy
+		{alertLeaderSilent, critical, staleAfter, replacing((*decider).pageSilentLeader, (*decider).updateLeaderSilentAlert), 0},
+		{alertNoLeader, critical, leaderlessAfter, replacing((*decider).pageNoLeader, (*decider).updateNoLeaderAlert), 0},
 		{alertGrantedUnconfirmed, warning, confirmWithin, (*decider).updateUnconfirmedGrantAlert, 0},
 		{alertLeaderFlapping, warning, nil, (*decider).updateFlappingAlert, 0},
 		{alertOverlappingTerms, warning, nil, (*decider).updateOverlappingTermsAlert, 0},
 		{alertPublishedDrift, warning, afterDrift, (*decider).updateDriftAlert, 0},
 		{alertTargetFailing, critical, afterDrift, (*decider).updateTargetFailingAlert, 0},
-		{alertSoleUnhealthy, critical, nil, (*decider).updateUnhealthyLeaderAlert, 0},
+		{alertSoleUnhealthy, critical, nil, replacing(nil, (*decider).updateUnhealthyLeaderAlert), 0}, // see LeaderUnhealthy
 		{apply: (*decider).endTermOfStoppedSystem, since: feature.GuardedSystems},
 		{alertLeaderUnpublished, critical, graceAfterErase, (*decider).updateLeaderUnpublishedAlert, feature.GuardedSystems},
 		{alertYieldIgnored, warning, afterRelease, (*decider).updateYieldIgnoredAlert, feature.LastingTransfers},
-		{apply: (*decider).endUnwantedElection, since: feature.ElectionEnd},
+		{apply: replacing((*decider).endUnusedElection, (*decider).endUnwantedElection), since: feature.ElectionEnd},
 		{alertLockAbandoned, warning, nil, (*decider).updateLockAbandonedAlert, feature.ElectionEnd},
 		{apply: (*decider).decideSchedule, since: feature.Schedules},
 		{alertOrderDropped, warning, nil, (*decider).updateOrderDroppedAlert, feature.Schedules},
@@ -73,11 +74,18 @@ var (
 		{alertElectionConflict, warning, nil, (*decider).updateElectionConflictAlert, feature.ElectionConflict},
 		{alertRunFailed, critical, nil, (*decider).updateRunFailedAlert, feature.Jobs},
 		{alertAgentSilent, warning, nil, (*decider).updateAgentSilentAlert, feature.SignsOfLife},
-		{alertNoSuccessor, warning, leaderlessAfter, (*decider).updateNoSuccessorAlert, feature.Availability},
-		{alertLeaderUnhealthy, warning, staleAfter, (*decider).updateKeptLeaderAlert, feature.Availability},
+		{
+			alertNoSuccessor, warning, leaderlessAfter,
+			replacing((*decider).retireNoSuccessorAlert, (*decider).updateNoSuccessorAlert), feature.Availability,
+		},
+		{
+			alertLeaderUnhealthy, critical, leaderlessAfter,
+			replacing((*decider).pageUnhealthyLeader, (*decider).updateKeptLeaderAlert), feature.Availability,
+		},
 		{alertStandbyUnfit, warning, staleAfter, (*decider).updateObservedStandbysAlert, feature.Availability},
 		{alertNotObserved, warning, staleAfter, (*decider).updateUnknownLeaderAlert, feature.Availability},
 		{alertTwoHolders, critical, nil, (*decider).updateTwoHoldersAlert, feature.TwoHolders},
+		{alertLeaderUnknown, critical, staleAfter, (*decider).pageUnknownLeader, feature.WantedLeaders},
 	}
 
 	// alertRules are those that neither elect nor order a yield.
@@ -86,15 +94,27 @@ var (
 	groupRules = []rule{
 		{apply: (*decider).expireOrders},
 		{apply: (*decider).reportSilentCandidates},
-		{alertObserversSilent, critical, nil, (*decider).updateAllSilentAlert, 0},
+		{alertObserversSilent, warning, nil, (*decider).updateAllSilentAlert, 0},
 		{alertCandidateFailing, warning, nil, (*decider).updateCandidateFailingAlert, 0},
 		{apply: (*decider).awaitHoldDowns},
 		{alertOrderDropped, warning, nil, (*decider).updateOrderDroppedAlert, 0},
 		{apply: (*decider).forgetCandidatesOrGroup},
 		{alertStandbyUnfit, warning, staleAfter, (*decider).updateStandbyUnfitAlert, feature.Availability},
 		{alertNotObserved, warning, staleAfter, (*decider).updateBlindObserverAlert, feature.Availability},
+		{alertLeaderUnknown, critical, staleAfter, (*decider).pageBlindObserver, feature.WantedLeaders},
 	}
 )
+
+// replacing returns today's rule, which may be nil, with the one that applies up to version 8.
+func replacing(today, old func(*decider)) func(*decider) {
+	return func(d *decider) {
+		if !d.group.has(feature.WantedLeaders) {
+			old(d)
+		} else if today != nil {
+			today(d)
+		}
+	}
+}
 
 func staleAfter(g *Group) policy.Duration      { return g.Policy.Health.StaleAfter }
 func leaderlessAfter(g *Group) policy.Duration { return g.Policy.LeaderlessAfter }

@@ -13,7 +13,7 @@ import (
 // A leader whose regular signs of life have stopped may be dead, or only cut off. So it keeps
 // its term and its address, but who leads is not known from its last sign on (rule LeaderSilent).
 //
-// The alert's records begin and end that time. A record `stale` could not, because for
+// The alert's records, or notes, begin and end that time. A record `stale` could not, because for
 // released clients only a health report ends one, and many leaders have no checks.
 
 // silenceObserver names the interruptions that the silence of a leader causes.
@@ -148,7 +148,7 @@ func (d *decider) lastSign() time.Time {
 	}
 	heard := live.Stale[holder]
 	if live.Proven != nil && !live.Proven(holder).IsZero() {
-		heard = minTime(heard, live.Proven(holder))
+		heard = earliest(heard, live.Proven(holder))
 	} else if heard.Sub(live.Since) < clockTolerance {
 		// This instance has never heard it, and the one before had not found it silent.
 		heard = cmp.Or(live.LastActive, live.Since).Add(-time.Duration(g.Policy.Health.StaleAfter))
@@ -156,27 +156,92 @@ func (d *decider) lastSign() time.Time {
 	return maxTime(heard, g.lastRecordedSign(d.component)).UTC()
 }
 
-// updateLeaderSilentAlert raises or clears the alert LeaderSilent. An instance that has
-// just taken over finds nobody silent, so only a new sign of life shows that the leader is back.
-func (d *decider) updateLeaderSilentAlert() {
+// isLeaderSilent reports whether the working leader owes a sign of life. An instance that has
+// just taken over finds nobody silent, so only a new sign shows that one is back.
+func (d *decider) isLeaderSilent() bool {
 	g, c, t := d.group, d.component, d.component.Term
-	if !g.has(feature.SignsOfLife) {
-		d.updateAgentAlert(alertLeaderSilent)
+	switch {
+	case !g.isLed(c):
+		return false
+	case t.notes().SilencedBy != 0:
+		return !g.isSeenInLock(c) && !d.wasHeardSince(g.Reporter(t), t.Notes.SilencedBy)
+	case !d.isSilent(g.Reporter(t)) && !d.wasSilentBeforeTakeover(), g.isSeenInLock(c), d.hasLeaseRunOut():
+		return false
+	}
+	return g.expectsSigns(t, d.liveness) && d.deadlinePassed(g.lastSeenInLock(c).Add(time.Duration(g.Policy.Health.StaleAfter)))
+}
+
+// wasSilentBeforeTakeover counts an external leader's silence from a heartbeat that an earlier instance has heard.
+func (d *decider) wasSilentBeforeTakeover() bool {
+	g, live, staleAfter := d.group, &d.liveness, time.Duration(d.group.Policy.Health.StaleAfter)
+	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.ResumedAt) > 2*staleAfter {
+		return false
+	}
+	k := g.Candidates[d.component.Term.Candidate]
+	if k == nil || !k.SendsHeartbeats || live.Proven(k.holderKey(g)).IsZero() {
+		return false
+	}
+	sign := maxTime(live.Proven(k.holderKey(g)), g.lastRecordedSign(d.component))
+	grace := max(g.Policy.LeaderlessAfter, g.Policy.Lease.Duration)
+	return sign.Before(live.ResumedAt) && d.deadlinePassed(maxTime(sign.Add(staleAfter), live.ResumedAt.Add(time.Duration(grace))))
+}
+
+// workloadReadWithin is the time in which a silence is noted, and an observer then reads the workload.
+const workloadReadWithin = 15 * time.Second
+
+// pageSilentLeader keeps the page for a wanted leader whose signs of life have stopped.
+func (d *decider) pageSilentLeader() {
+	c := d.component
+	if d.keepPage(alertLeaderSilent) || !d.isLeaderSilent() || !d.isWanted() || (c.lossPage() != nil && c.IsSilent()) {
 		return
 	}
-	switch raised := alertSequence(c.Alerts, alertLeaderSilent); {
-	case !g.isLed(c):
-		d.clearAlert(alertLeaderSilent, "the silent leader is known to lead no more", 0)
-	case raised != 0 && raised < t.Epoch:
-		d.clearAlert(alertLeaderSilent, t.Candidate+" has begun a new term", t.Epoch)
-	case g.isSeenInLock(c):
-		d.clearAlert(alertLeaderSilent, "the leader is seen to hold its lock", 0)
-	case raised != 0:
-		if d.wasHeardSince(g.Reporter(t), raised) {
-			d.clearAlert(alertLeaderSilent, "the leader was heard again", 0)
-		}
-	case d.isSilent(g.Reporter(t)) && g.expectsSigns(t, d.liveness) && !d.hasLeaseRunOut():
+	if w := c.Workload(); w.Name == "" || w.Epoch == c.Epoch || d.hasLasted(d.lastSign().Add(workloadReadWithin)) {
 		d.raiseLeaderSilentAlert()
+	}
+}
+
+// SilenceNote returns the note that begins or ends the silence of a component's leader, or nil. It is due if no page
+// does that, because none is wanted or one stays open, and if the lost time of a restore has interrupted the silence.
+func (g *Group) SilenceNote(c *Component, now time.Time, live Liveness) *journal.Watch {
+	if !g.has(feature.WantedLeaders) {
+		return g.silenceAfterRestore(c, live)
+	}
+	d, t := decider{group: g, component: c, now: now, liveness: live, delay: time.Duration(staleAfter(g))}, c.Term
+	isSilent := d.isLeaderSilent()
+	if !g.isLed(c) || (isSilent && c.OpenInterruption() != nil) || (!isSilent && t.notes().SilencedBy == 0) {
+		return nil
+	}
+	if d.pageSilentLeader(); d.decidedEvents != nil {
+		return nil
+	}
+	note := &journal.Watch{Target: silenceObserver, Gap: true, Sequence: t.Epoch, Reason: t.Candidate + hasBeenSilent}
+	if note.Since = minTime(maxTime(d.lastSign(), g.lastSeenInLock(c)), now); !isSilent {
+		note.Until = now
+	}
+	return note
+}
+
+// applySilenceNote ignores a note that the next term has overtaken.
+func (f *recordApplier) applySilenceNote(d *journal.Watch) {
+	switch c := f.component; {
+	case c.Term == nil || c.Term.Epoch != d.Sequence:
+	case d.Until.IsZero():
+		f.noteSilent(d.Since)
+	default:
+		c.noteHeard(f.view.time)
+	}
+}
+
+func (f *recordApplier) noteSilent(lastSign time.Time) {
+	c := f.component
+	if f.group.beginSilence(c, minTime(lastSign, f.view.time)); c.Term != nil && f.group.has(feature.WantedLeaders) {
+		c.Term.mutableNotes().SilencedBy = f.record.Sequence
+	}
+}
+
+func (c *Component) noteHeard(at time.Time) {
+	if c.endSilence(at); c.Term != nil && c.Term.Notes != nil {
+		c.Term.Notes.SilencedBy = 0
 	}
 }
 
@@ -193,6 +258,9 @@ func (d *decider) raiseLeaderSilentAlert() {
 	}
 	since := maxTime(d.lastSign(), seen)
 	reason := t.Candidate + " has shown no sign of life since " + formatTime(since) + ", and nobody else is known to lead"
+	if d.group.has(feature.WantedLeaders) {
+		reason += "; " + d.nextSteps()
+	}
 	d.decidedEvents = []journal.Data{&journal.Alert{Name: alertLeaderSilent, Reason: reason, Proven: since}}
 	d.causeSequences = []uint64{t.Epoch}
 }
@@ -239,6 +307,9 @@ func (f *recordApplier) replaceSilentLeader(d *journal.Grant, origin termOrigin)
 	c := f.component
 	since := c.OpenInterruption().Since
 	c.endSilence(since)
+	if f.group.has(feature.WantedLeaders) && c.Term != nil {
+		f.countShortTerm(c, since, "", false)
+	}
 	f.supersedeTerm(d.Candidate, origin)
 	f.openTerm(d.Candidate, d.Session)
 	if s := c.SupersededAfter(since); s != nil {

@@ -226,6 +226,9 @@ type Handover struct {
 	Workload *Workload `json:"workload,omitzero"`
 	// Failures has the terms that have failed in a row.
 	Failures *failureSeries `json:"failures,omitzero"`
+	// Need has the evidence for rule Wanted, and Illness the time under unhealthy leaders.
+	Need    *need    `json:"need,omitzero"`
+	Illness *illness `json:"illness,omitzero"`
 	// Conflict is the session of an observed lock's holder in a managed group.
 	Conflict string `json:"conflict,omitzero"`
 	// Overdue is the epoch of the last external term whose holder has not confirmed in time.
@@ -557,6 +560,7 @@ var (
 	noHandover Handover
 	noVacancy  Vacancy
 	noNotes    TermNotes
+	noNeed     need
 )
 
 // mutableHandover returns the component's state of leader changes for writing,

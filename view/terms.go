@@ -194,7 +194,11 @@ func (f *recordApplier) noteOverlap(o Overlap, candidate string) {
 func (f *recordApplier) closeTerm() {
 	c, t := f.component, f.component.Term
 	f.stopWork(c, f.occurredAt)
-	c.endFailureSeries()
+	if f.group.has(feature.WantedLeaders) {
+		f.countClosedTerm(c)
+	} else {
+		c.endFailureSeries()
+	}
 	f.noteEnd()
 	c.recordEndedTerm(f.record.Sequence)
 	f.affectedComponents = f.group.appendSharingCandidates(f.affectedComponents, c)
@@ -483,6 +487,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		f.noteRevokeReason(d)
 		f.noteVacancy(d)
 		f.noteIntention(d)
+		f.noteLockEnd(d.End)
 	} else if ended.Before(f.view.time) {
 		c.LeaderlessSince = ended
 	}
@@ -603,7 +608,10 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 	c.Intent.Ended = f.role == journal.RoleProjector
 
 	isFinishedJob := c.Intent.Ended && policy.IsTemporary(c.Name)
-	if d.Ends || (c.Term == nil && (c.FromObserver() || isFinishedJob)) {
+	switch {
+	case !d.Ends && c.Term == nil && c.FromObserver() && f.role == journal.RoleObserver:
+		f.noteDeletion()
+	case d.Ends, c.Term == nil && (c.FromObserver() || isFinishedJob):
 		f.endElection()
 	}
 	return f.appliedResult()

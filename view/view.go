@@ -73,6 +73,9 @@ type Result struct {
 	// KnownAgain is set if the record has ended [Component.IsFromBackup].
 	KnownAgain bool `json:"-"`
 
+	// ChangesRules is set for a takeover with another version of the rules, which concerns all components.
+	ChangesRules bool `json:"-"`
+
 	// ClockStep is set if the record has made or undone one. Dates may then have
 	// changed in all components.
 	ClockStep *ClockStep `json:"-"`
@@ -156,7 +159,8 @@ func (v *View) applyEvent(r *journal.Record, result *Result) {
 		v.projectorEpoch = r.Sequence
 		v.actingInstance = d.Instance
 		v.forgetObservedLocks()
-		v.setRulesVersion(d.Rules)
+		result.ChangesRules = d.Rules != v.rulesVersion
+		v.setRulesVersion(d.Rules, r)
 		v.setForgetAfter(d)
 		v.setOwner(d)
 		v.takeOverReleasedFolds(*r)
@@ -485,10 +489,13 @@ func (f *recordApplier) refreshComponent(c *Component) {
 	if c.Handover != nil {
 		f.group.index.updateStoppingLeaders(c)
 	}
-	c.updateLeaderless(f.group, f.view.time)
+	f.updateAvailability(c)
 	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
 		c.Handover.Dropped = f.group.droppedTransfer(c, f.view.time)
 		c.Handover.Transfer = nil
+	}
+	if f.group.has(feature.Availability) && slices.ContainsFunc(c.candidates, (*Candidate).isUnfitMember) {
+		f.view.queue.add(f.group, nil) // the group's warnings about it depend on who leads
 	}
 	if !c.inWorkQueue {
 		f.view.queue.add(f.group, c)

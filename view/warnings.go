@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // These alerts carry the findings of `journald check` to the receivers once they have lasted.
@@ -36,20 +37,30 @@ func (d *decider) hasKeptFailing(k *Candidate) bool {
 	return k != nil && k.Rank == healthFail && d.deadlinePassed(maxTime(k.FailingSince, k.JoinedAt).Add(d.delay))
 }
 
+func (k *Candidate) isUnfitMember() bool {
+	return (k.Rank == healthFail || k.Absence != nil) && k.IsMember()
+}
+
 // updateStandbyUnfitAlert has one alert for a group, since a candidate may stand by for thousands of components.
 func (d *decider) updateStandbyUnfitAlert() {
-	var faults []string
+	var faults, names []string
 	for _, k := range d.group.Candidates {
-		if !k.IsMember() || (k.Rank != healthFail && k.Absence == nil) {
+		if !k.isUnfitMember() {
 			continue
 		}
-		d.reevaluateAt(d.now.Add(d.delay)) // a change of leaders does not wake the group's rules
 		if fault := d.standbyFault(k); fault != "" && !k.Excluded {
-			faults = append(faults, fault)
+			faults, names = append(faults, fault), append(names, k.Name)
 		}
 	}
 	slices.Sort(faults)
-	d.setAlert(alertStandbyUnfit, strings.Join(faults, "; "), "no standby is known to be unfit")
+	reason := truncate(strings.Join(faults, "; "))
+	if names == nil || !d.group.has(feature.WantedLeaders) {
+		d.setAlert(alertStandbyUnfit, reason, "no standby is known to be unfit")
+		return
+	}
+	slices.Sort(names)
+	d.raiseAlertAbout(&journal.Alert{Name: alertStandbyUnfit, Subject: listNames(names), Reason: reason}, 0, reason,
+		"a new alert follows, since other standbys are unfit now")
 }
 
 func (d *decider) standbyFault(k *Candidate) string {
@@ -58,7 +69,7 @@ func (d *decider) standbyFault(k *Candidate) string {
 		standsBy := func(k *Candidate) bool { return c.Term == nil || c.Term.Candidate != k.Name }
 		isLivingStandby := func(k *Candidate) bool { return standsBy(k) && k.Absence == nil && !k.Excluded }
 		switch {
-		case c.HasEnded() || !standsBy(k):
+		case c == nil || c.HasEnded() || !standsBy(k): // a dry run has only some components
 		case d.hasKeptFailing(k):
 			return k.Name + " can't take over: " + cmp.Or(k.failedCheckText(), "it fails its health checks")
 		case k.Absence == nil || c.IsJob() || !d.group.isLed(c) || c.IsSilent() || slices.ContainsFunc(c.candidates, isLivingStandby):
@@ -78,27 +89,6 @@ func (d *decider) updateObservedStandbysAlert() {
 	d.setAlert(alertStandbyUnfit, reason, "no standby is known to be unfit")
 }
 
-// updateKeptLeaderAlert covers an unhealthy leader that stays by an operator's pause or forced transfer.
-func (d *decider) updateKeptLeaderAlert() {
-	var reason string
-	if g, c := d.group, d.component; g.isLed(c) && (g.Paused || c.Term.Forced) && !isAlertActive(c.Alerts, alertYieldBlocked) {
-		if k := g.Candidates[c.Term.Candidate]; d.hasKeptFailing(k) {
-			reason = k.Name + " is unhealthy, and leads because of a pause or a forced transfer: " + d.healthFailureReason()
-		}
-	}
-	d.setAlert(alertLeaderUnhealthy, reason, "no order keeps an unhealthy leader any more")
-}
-
-func (d *decider) updateNoSuccessorAlert() {
-	var reason string
-	if state, since := d.group.Availability(d.component); state == Down && d.group.isAfterGoodbye(d.component) && d.hasLasted(since) {
-		reason = "nobody has led since an orderly stop at " + formatTime(since)
-	} else if state == NotKnown {
-		return
-	}
-	d.setAlert(alertNoSuccessor, reason, "a candidate has come, or the election has ended")
-}
-
 func (d *decider) updateBlindObserverAlert() {
 	var reason string
 	for _, i := range d.group.Unobserved {
@@ -110,7 +100,13 @@ func (d *decider) updateBlindObserverAlert() {
 	d.setAlert(alertNotObserved, reason, "the elections are observed again")
 }
 
+// hasObservedElection reports whether a blind observer deserves a warning. That is not so if it pages.
 func (g *Group) hasObservedElection() bool {
+	if g.has(feature.WantedLeaders) {
+		if names, _ := g.unprovenElections(); names != nil {
+			return false
+		}
+	}
 	for _, c := range g.Components {
 		if !c.HasEnded() && g.IsOnlyObserved(c) {
 			return true
@@ -121,7 +117,8 @@ func (g *Group) hasObservedElection() bool {
 
 func (d *decider) updateUnknownLeaderAlert() {
 	var reason string
-	if i := d.component.OpenInterruption(); i != nil && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
+	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
+	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
 		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason
 	}
 	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"time"
+
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -22,9 +24,16 @@ func (c *Component) Workload() Workload {
 	return Workload{}
 }
 
-// FollowsWorkload reports whether the component is vacant, and its workload decides whether it needs
-// a leader. A workload does not undo an end that had another cause, such as an operator's order.
+// FollowsWorkload reports whether no leader of the component is known to work, and its workload may decide
+// whether it needs one. A workload does not undo an end that had another cause, such as an operator's order.
 func (g *Group) FollowsWorkload(c *Component) bool {
+	if g.has(feature.WantedLeaders) {
+		if c.Workload().Name == "" || (g.isLed(c) && !c.IsSilent()) {
+			return false
+		}
+		demand := g.demand(c, func(*Candidate) bool { return false }) // a candidate may be dead already
+		return demand != ended && demand != idle && demand != optional
+	}
 	if c.Term != nil || g.Policy.Election == policy.Managed || c.vacancy().End == journal.EndFinished {
 		return false
 	}
@@ -46,6 +55,8 @@ func (f *recordApplier) applyWorkload(d *journal.Workload) {
 	f.occurredAt = minTime(OccurredAt(f.record), f.view.time) // unlike other watches, the note has its own date
 	switch {
 	case d.Epoch == 0:
+	case f.group.has(feature.WantedLeaders) && d.Name != "":
+		f.noteWorkloadVerdict(d.Wanted)
 	case d.Wanted:
 		f.resumeVacancy()
 	default:
@@ -53,24 +64,12 @@ func (f *recordApplier) applyWorkload(d *journal.Workload) {
 	}
 }
 
-// resumeVacancy makes a successor due, also in an election that has ended or has seemed abandoned.
-func (f *recordApplier) resumeVacancy() {
-	c, v := f.component, f.component.Vacancy()
-	if c.HasEnded() {
-		f.reopen(c)
-		c.LeaderlessSince = f.occurredAt
-		v = Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, NeededSince: f.occurredAt}
+// noteWorkloadVerdict dates what the workload asks for. One that wants a pod for an abandoned lock has lacked it all along.
+func (f *recordApplier) noteWorkloadVerdict(isWanted bool) {
+	c := f.component
+	n := c.changeNeed(f.occurredAt)
+	if isWanted && c.vacancy().End == journal.EndAbandoned && !c.HasEnded() {
+		c.LeaderlessSince, c.Handover.Vacancy.End = n.UnusedSince, journal.EndLapsed
 	}
-	if v.End == journal.EndAbandoned {
-		v.End = journal.EndLapsed
-	}
-	v.IsWanted = true
-	c.Handover.Vacancy = &v
-}
-
-// isLeftover reports whether a lock was out of use at the first look, and nothing shows that it needs a holder.
-func (g *Group) isLeftover(c *Component) bool {
-	v := c.vacancy()
-	wasUnused := v.End == journal.EndAbandoned || (v.End == journal.EndReleased && v.Observer != "")
-	return wasUnused && !v.IsWanted && !c.HasCandidates() && g.has(feature.Availability)
+	n.UnusedSince = time.Time{}
 }

@@ -18,7 +18,7 @@ import (
 // transfer, the leader is unhealthy, or it has won in spite of an exclusion. The
 // last two need a fit successor and are rate limited, so that a fault that all
 // candidates share doesn't pass leadership around forever. If a yield for health
-// is blocked, the decision is a hold instead: the leader stays, and an alert is raised.
+// is blocked, the decision is a hold instead: the leader stays, and pages if that lasts.
 // The limit is in yieldlimit.go, and rule Balance yields in balance.go.
 func (d *decider) decideYield() {
 	t := d.component.Term
@@ -134,10 +134,10 @@ func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 }
 
 // decideToKeepUnhealthyLeader decides that an unhealthy leader keeps its term.
-// It raises the alert YieldBlocked, unless it is active already.
+// Older rules raise the alert YieldBlocked with it, without any delay.
 func (d *decider) decideToKeepUnhealthyLeader(reason string) {
 	d.decidedEvents = []journal.Data{&journal.Hold{Session: d.component.Term.Session, Reason: reason}}
-	if !isAlertActive(d.component.Alerts, alertYieldBlocked) {
+	if !d.group.has(feature.WantedLeaders) && !isAlertActive(d.component.Alerts, alertYieldBlocked) {
 		d.decidedEvents = append(d.decidedEvents, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
 	}
 	d.causeSequences = d.healthFailureSequences(failuresThatMadeUnhealthy)
@@ -223,43 +223,13 @@ func (d *decider) yieldBlockedReason(successor string) string {
 		d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
 }
 
-// clearYieldBlockedAlert clears the alert YieldBlocked when the leader is
-// healthy, was told to yield, or has lost its term.
-func (d *decider) clearYieldBlockedAlert() {
-	t := d.component.Term
-	if t == nil || t.Yield != nil || t.Forced || d.hasHolderRecovered() || d.isYieldPreventedByPause() {
-		d.clearAlert(alertYieldBlocked,
-			"the leader is healthy again, or is being replaced", 0)
-	}
-}
-
-// hasHolderRecovered reports whether the leader fails no more. One that was kept although it failed
-// must pass its checks for that, since its health is merely unknown after a silence or a restart.
-func (d *decider) hasHolderRecovered() bool {
-	t := d.component.Term
-	k := d.group.Candidates[t.Candidate]
-	if k == nil || t.Held == 0 || k.Rank != healthUnknown || d.isHolderFailing() || !d.group.has(feature.FactualAlerts) {
-		return !d.isHolderFailing()
-	}
-	// A process that reports no check for so long has none any more.
-	return len(k.Checks) == 0 && d.deadlinePassed(t.notes().RestartedAt.Add(time.Duration(d.group.Policy.Health.StaleAfter)))
-}
-
 // noteRestart dates the new process of a leader that was kept although it failed.
 func (f *recordApplier) noteRestart(k *Candidate) {
 	for _, c := range f.group.LedBy(k.Name) {
-		if c.Term.Held != 0 && f.group.has(feature.FactualAlerts) {
+		if (c.Term.Held != 0 && f.group.has(feature.FactualAlerts)) || c.handoverState().Illness != nil {
 			c.Term.mutableNotes().RestartedAt = f.view.time
 		}
 	}
-}
-
-// isYieldPreventedByPause reports whether the leader should yield, and only the
-// pause of the group prevents it.
-func (d *decider) isYieldPreventedByPause() bool {
-	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
-	return d.group.has(feature.PauseStopsYields) && d.group.Paused && wasBlocked && d.isHolderFailing() &&
-		d.isYieldAllowed() && d.bestSuccessor() != ""
 }
 
 // MustYield reports whether the leader loses its lease if it does not yield in

@@ -20,7 +20,7 @@ const (
 func TestYieldRules(t *testing.T) {
 	const (
 		excludedWins = "policy; " + healthyPair + "join c; exclude a; grant a S1; confirm; "
-		blocked      = aLeads + "health b fail; health a fail; decide; "
+		blocked      = aLeads + "health b fail; health a fail; decide; wait 30s; decide; "
 		restarted    = blocked + "join a incarnation=i2; "
 		silenceFails = "policy health.silentLeader=yield; "
 		oneYieldUsed = "health a fail; decide; revoke; health a pass; wait 60s; "
@@ -40,12 +40,12 @@ func TestYieldRules(t *testing.T) {
 		{"UnfitGrant: beyond maxYields", aLeads + oneYieldUsed + "grant b S3; confirm; revoke; " + unfitWins, "yield a"},
 		{"FutileYields", aLeads + oneYieldUsed + unfitWins, "hold, alert YieldBlocked"},
 		{"FutileYields: not by older rules", "takeover 7; " + aLeads + oneYieldUsed + unfitWins, "yield a"},
-		{"FutileYields: until the window has passed", aLeads + oneYieldUsed + unfitWins + "decide; wait 9m", "yield a, clear YieldBlocked"},
+		{"FutileYields: until the window has passed", aLeads + oneYieldUsed + unfitWins + "decide; wait 9m", "yield a"},
 		{"FutileYields: a healthy winner must confirm", aLeads + oneYieldUsed + "grant b S3; revoke; " + unfitWins, "hold, alert YieldBlocked"},
 		{"FutileYields: a winner that never joined counts as healthy", aLeads + oneYieldUsed + "grant x S3; confirm; revoke; " + unfitWins, "yield a"},
 		{
 			"FutileYields: a confirmation after the yield is no success",
-			aLeads + "revoke; health b fail; grant b S3; decide; health b pass; confirm; revoke; " + unfitWins, "hold, alert YieldBlocked",
+			aLeads + "revoke; health b fail; grant b S3; decide; health b pass; confirm; revoke; " + unfitWins, "hold",
 		},
 		{"UnfitGrant: no hold below the threshold", "policy health.failureThreshold=3; " + healthyPair + unfitWins + "leave a", ""},
 		{"UnfitGrant: held in a pause beyond maxYields", aLeads + oneYieldUsed + "pause; " + unfitWins, "hold, alert YieldBlocked"},
@@ -55,8 +55,9 @@ func TestYieldRules(t *testing.T) {
 		{"LockHandover: an unfit winner yields at once", strings.Replace(byLock, ";", " health.failureThreshold=3;", 1) + healthyPair + unfitWins, "yield a"},
 		{"LockHandover: only within maxYields", aLeads + byLock + oneYieldUsed + unfitWins, "hold, alert YieldBlocked"},
 		{"YieldBlocked: ends with the failure", blocked + "health a pass", "clear YieldBlocked"},
-		{"YieldBlocked: ends with a forced successor", blocked + "transfer b force=true; yield b cause=[13]; revoke; grant b S2", "clear YieldBlocked"},
-		{"YieldBlocked: ends if only a pause is left", blocked + "pause; health b pass", "clear YieldBlocked"},
+		{"YieldBlocked: by older rules ends with a forced successor", "takeover 8; " + blocked + "transfer b force=true; yield b cause=[14]; revoke; grant b S2", "clear YieldBlocked"},
+		{"YieldBlocked: lasts if only a pause is left", blocked + "pause; health b pass", ""},
+		{"YieldBlocked: by older rules that ended it", "takeover 8; " + blocked + "pause; health b pass", "clear YieldBlocked"},
 		{"YieldBlocked: not so by the first rules", "takeover 1; " + blocked + "pause; health b pass", ""},
 		{"YieldBlocked: lasts in a pause without a standby", blocked + "pause", ""},
 		{"YieldBlocked: lasts while the leader is silent", blocked + "silent a; decide; wait 90s", ""},
@@ -68,9 +69,9 @@ func TestYieldRules(t *testing.T) {
 		{"YieldBlocked: ends if the new process has no checks", restarted + "wait 90s", "clear YieldBlocked"},
 		{"HealthYield: not when the standby recovers first", blocked + "health b pass", ""},
 		{"HealthYield: not so by older rules", "takeover 6; " + blocked + "health b pass", "yield b, clear YieldBlocked"},
-		{"HealthYield: when the leader fails again", blocked + "health b pass; health a fail", "yield b, clear YieldBlocked"},
-		{"HealthYield: or falls silent", blocked + "health b pass; silent a", "stale, yield b, clear YieldBlocked"},
-		{"HealthYield: or was silent", blocked + "silent a; decide; health b pass", "yield b, clear YieldBlocked"},
+		{"HealthYield: when the leader fails again", blocked + "health b pass; health a fail", "yield b"},
+		{"HealthYield: or falls silent", blocked + "health b pass; silent a", "stale, yield b"},
+		{"HealthYield: or was silent", blocked + "silent a; decide; health b pass", "yield b"},
 		{"YieldIgnored: not after a release", aLeads + "transfer b; decide; release; wait 75s", ""},
 		{"YieldIgnored: not after an expiry", aIsElected + "transfer b; decide; pause; wait 30s; expired a", ""},
 		{

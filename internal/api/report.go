@@ -42,6 +42,8 @@ type ComponentReport struct {
 	Led          float64  `json:"ledSeconds"`
 	Downtime     float64  `json:"downtimeSeconds"`
 	Unobserved   float64  `json:"unobservedSeconds"`
+	// Unhealthy is the part of Led in which the leaders failed their checks, or were in a crash loop.
+	Unhealthy float64 `json:"unhealthySeconds"`
 
 	Outages            int       `json:"outages"`
 	LongestOutage      float64   `json:"longestOutageSeconds"`
@@ -81,10 +83,10 @@ func Availability(led, downtime time.Duration) *float64 {
 	return new((thousandthsOfPercent - lost) / 1000)
 }
 
-// Sort puts the worst components first: by their share of downtime, then by the
+// Sort puts the worst components first: by their share of downtime and unhealthy time, then by the
 // time that is not known, and then by their failovers.
 func (r *Report) Sort() {
-	share := func(c *ComponentReport) float64 { return c.Downtime / cmp.Or(c.Downtime+c.Led, 1) }
+	share := func(c *ComponentReport) float64 { return (c.Downtime + c.Unhealthy) / cmp.Or(c.Downtime+c.Led, 1) }
 	slices.SortFunc(r.Components, func(a, b ComponentReport) int {
 		return cmp.Or(cmp.Compare(share(&b), share(&a)), cmp.Compare(b.Unobserved, a.Unobserved),
 			cmp.Compare(b.Failovers, a.Failovers), cmp.Compare(b.Unclear, a.Unclear),
@@ -107,7 +109,7 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 	var lines [][]string
 	if withHeader {
 		lines = append(lines, strings.Fields("group component availability ledSeconds downtimeSeconds unobservedSeconds "+
-			"outages longestOutageSeconds longestOutageSince unmeasured failovers handovers unclear causes from to"))
+			"outages longestOutageSeconds longestOutageSince unmeasured failovers handovers unclear causes from to unhealthySeconds"))
 	}
 	number := func(n float64) string { return strconv.FormatFloat(n, 'f', 3, 64) }
 	for i := range r.Components {
@@ -119,7 +121,7 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 			TextCell(c.Group), TextCell(c.Component), availability, number(c.Led), number(c.Downtime), number(c.Unobserved),
 			strconv.Itoa(c.Outages), number(c.LongestOutage), TimeCell(c.LongestOutageSince), strconv.Itoa(c.Unmeasured),
 			strconv.Itoa(c.Failovers), strconv.Itoa(c.Handovers), strconv.Itoa(c.Unclear), TextCell(c.CausesText()),
-			TimeCell(r.From), TimeCell(r.To),
+			TimeCell(r.From), TimeCell(r.To), number(c.Unhealthy),
 		})
 	}
 	if err := csv.NewWriter(out).WriteAll(lines); err != nil {

@@ -33,18 +33,26 @@ func (m *Metrics) follow(r *journal.Record, result view.Result) {
 	if result.ClockStep != nil {
 		m.redate(result.ClockStep)
 	}
-	g := result.Group
-	if g == nil || m.view == nil {
+	if m.view == nil {
 		return
 	}
-	step := tracker.StepOf(m.view, r, result)
+	for _, step := range tracker.RuleChanges(m.view, r, &result) {
+		m.followStep(&step)
+	}
+	if result.Group != nil {
+		m.followStep(new(tracker.StepOf(m.view, r, result)))
+	}
+}
+
+func (m *Metrics) followStep(step *tracker.Step) {
+	g, r := step.Group, step.Record
 	if step.Interruption() != nil && m.groups[g.Name] != nil {
-		m.groups[g.Name].UpdateGroup(&step)
+		m.groups[g.Name].UpdateGroup(step)
 	}
 	for _, c := range step.Components() {
 		m.trackComponent(g, c)
 		if stats := m.components[componentKey{g.Name, c.Name}]; stats != nil {
-			if over := stats.follow(&step, c); over != nil && r.Sequence > m.opts.Since {
+			if over := stats.follow(step, c); over != nil && r.Sequence > m.opts.Since {
 				m.endedTerms.WithLabelValues(g.Name, c.Name, endLabel(over.Ending)).Inc()
 			}
 		}

@@ -440,6 +440,8 @@ func (r *Recorder) loadElectionState(ctx context.Context, key Key) (*electionSta
 		}
 		if c.HasEnded() {
 			inView.lastChangeAt = c.Handover.EndedAt
+		} else if ended := c.LastEndedTerm(); c.Term == nil && ended != nil { // a vacancy is no downtime unless it is wanted
+			inView.lastChangeAt = cmp.Or(inView.lastChangeAt, ended.Period().Until)
 		}
 		if c.Leader() != nil {
 			inView.advertisedSession = c.Leader().Session

@@ -134,7 +134,7 @@ func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 	case c.Term.Epoch == s.Record.Sequence:
 		until = c.Term.Since
 	}
-	if c.Term != nil && !c.HasEnded() {
+	if c.Term != nil && !c.HasEnded() && (!feature.WantedLeaders.In(s.Rules) || s.holderWorks(c)) {
 		gap.Next = c.Term.Candidate
 	}
 

@@ -125,7 +125,7 @@ const keptPeriods = 64
 // Settle removes the oldest periods once there are many, and returns them corrected. It is for
 // an owner that only needs totals.
 func (t *Track) Settle() []Period {
-	if len(t.Periods) < 2*keptPeriods {
+	if t.Unhealthy = nil; len(t.Periods) < 2*keptPeriods {
 		return nil
 	}
 	all := t.All(math.MaxInt64, Present{})

@@ -30,9 +30,20 @@ func StepOf(v *view.View, r *journal.Record, result view.Result) Step {
 	return Step{Record: r, Result: result, Now: v.Time(), Rules: v.Rules()}
 }
 
+// RuleChanges returns a step for each group if the record has changed the rules, and with them which leaders are wanted.
+func RuleChanges(v *view.View, r *journal.Record, result *view.Result) (steps []Step) {
+	if !result.ChangesRules || !feature.WantedLeaders.In(v.Rules()) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.Groups())) {
+		steps = append(steps, StepOf(v, r, view.Result{Group: v.Group(name), Verdict: view.Applied, OccurredAt: v.Time(), ChangesRules: true}))
+	}
+	return steps
+}
+
 // Components returns those whose tracks need the step.
 func (s *Step) Components() []*view.Component {
-	if _, ok := s.Record.Event.Data.(*journal.Policy); ok && s.Group != nil {
+	if _, ok := s.Record.Event.Data.(*journal.Policy); (ok || s.ChangesRules) && s.Group != nil {
 		return slices.SortedFunc(maps.Values(s.Group.Components), func(a, b *view.Component) int { return cmp.Compare(a.Name, b.Name) })
 	}
 	return s.Concerned
@@ -56,6 +67,8 @@ type Track struct {
 	// Like Unknown it only grows, until the owner drops the oldest or calls [Track.Settle].
 	Periods []Period
 	Unknown []Unknown
+	// Unhealthy overlaps the periods. [Track.Settle] drops it, since only reports have it.
+	Unhealthy []Unhealthy
 	// Interruptions has the unknown times that have not ended.
 	Interruptions []view.Interruption
 	// Explains gives each gap its [Period.Story].
@@ -63,7 +76,8 @@ type Track struct {
 
 	isOnlyObserved bool
 	ledSince       int64
-	beforeStep     int64 // the start of the period that was open at a step of the clock
+	beforeStep     int64       // the start of the period that was open at a step of the clock
+	lastUnhealthy  [2]Interval // as the view had them
 	gap            *openGap
 	open           openTerm
 }
@@ -132,6 +146,7 @@ func (t *Track) Update(s *Step, c *view.Component) (change Change) {
 	t.updateTerm(s, c, &change)
 	t.updateGap(s, c, &change)
 	t.updateWork(s, c, change.Gap)
+	t.updateUnhealthy(s, c)
 	change.Unknown = t.updateInterruption(s, c)
 	if c == s.Component {
 		t.correct(s, c, &change)
@@ -280,6 +295,10 @@ func (t *Track) Prepend(older *Track) {
 		t.gap.since, t.gap.isByAlert = older.gap.since, true
 	}
 	t.Periods, t.Unknown = append(older.Periods, t.Periods...), append(older.Unknown, t.Unknown...)
+	for _, u := range t.Unhealthy {
+		older.addUnhealthy(u)
+	}
+	t.Unhealthy = older.Unhealthy
 
 	if o, was := &t.open, &older.open; o.Term != nil && was.Term != nil && o.Epoch == was.Epoch {
 		o.confirmedAt, o.cause, o.causeBy = cmp.Or(o.confirmedAt, was.confirmedAt), cmp.Or(o.cause, was.cause), cmp.Or(o.causeBy, was.causeBy)

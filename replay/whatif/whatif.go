@@ -266,6 +266,9 @@ func (c *comparison) addStep(r *journal.Record) error {
 	c.compareDecisions(was, would)
 	c.downtimes.notePostponed(was, would)
 	c.downtimes.follow(new(tracker.StepOf(c.recordedView, r, result)))
+	for _, step := range tracker.RuleChanges(c.recordedView, r, &result) {
+		c.downtimes.follow(&step)
+	}
 	return nil
 }
 

@@ -167,6 +167,8 @@ func (x *Index) trimLane(l *lane) {
 	unknown, periods := l.track.Unknown, l.track.Periods
 	l.track.Unknown = dropEndedEntries(x, unknown, func(i int) journalPoint { return pointAt(unknown[i].Sequence, unknown[i].Until) })
 	l.track.Periods = dropEndedEntries(x, periods, func(i int) journalPoint { return journalPoint{periods[i].Sequence, periods[i].Until} })
+	ill := l.track.Unhealthy
+	l.track.Unhealthy = dropEndedEntries(x, ill, func(i int) journalPoint { return journalPoint{ill[i].Sequence, ill[i].Until} })
 	for _, t := range l.targets {
 		t.spans = dropEndedEntries(x, t.spans, t.spanEnd)
 	}

@@ -175,17 +175,16 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 		x.redate(result.ClockStep)
 	}
 	x.addOutage(r)
+	for _, step := range tracker.RuleChanges(x.view, r, &result) {
+		x.followAll(&step)
+	}
 	g := result.Group
 	if g == nil {
 		return
 	}
 
 	step := tracker.StepOf(x.view, r, result)
-	for _, c := range step.Components() {
-		l := x.lane(g.Name, c.Name)
-		x.follow(l, &step, c)
-		x.updateTargets(l, g, c)
-	}
+	x.followAll(&step)
 	if step.Interruption() != nil && x.lane(g.Name, "").track.UpdateGroup(&step) != nil {
 		x.entryCount++
 	}

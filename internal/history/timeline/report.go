@@ -64,7 +64,9 @@ func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present
 		group = &g.track
 	}
 	window := l.track.Window(r, group, present)
-	f := window.Sum(l.track.All(math.MaxInt64, present))
+	periods := l.track.All(math.MaxInt64, present)
+	f := window.Sum(periods)
+	out.Unhealthy = l.track.UnhealthyIn(&window, periods).Seconds()
 	out.Availability = api.Availability(f.Led, f.Downtime)
 	out.Led, out.Downtime, out.Unobserved = f.Led.Seconds(), f.Downtime.Seconds(), f.Unknown.Seconds()
 	out.Outages, out.LongestOutage, out.LongestOutageSince = f.Outages, f.Longest.Length().Seconds(), tracker.Time(f.Longest.Since)

@@ -43,11 +43,19 @@ func (l *lane) openTerm() *term {
 
 // entries returns the number of the lane's terms and periods that have ended.
 func (l *lane) entries() int {
-	n := len(l.terms) + len(l.track.Periods) + len(l.track.Unknown)
+	n := len(l.terms) + len(l.track.Periods) + len(l.track.Unknown) + len(l.track.Unhealthy)
 	if l.openTerm() != nil {
 		n--
 	}
 	return n
+}
+
+func (x *Index) followAll(s *tracker.Step) {
+	for _, c := range s.Components() {
+		l := x.lane(s.Group.Name, c.Name)
+		x.follow(l, s, c)
+		x.updateTargets(l, s.Group, c)
+	}
 }
 
 // follow stores what the tracker makes of a step.

@@ -73,7 +73,7 @@ const (
 	OwnedTargets Feature = 8 // rules Owner, TakeObjects and Retirement, and TargetFailing covers a former leader
 	TwoHolders   Feature = 8 // rule TwoHolders
 
-	WantedLeaders Feature = 9 // rules Wanted and Outage, which replace Goodbye: the manner of a stop decides nothing
+	WantedLeaders Feature = 9 // rules Page and LeaderUnknown, and Wanted no longer reads the manner of a stop
 
 	JobDeadlines Feature = 9 // rules NoRun and Deadline
 

@@ -1,0 +1,119 @@
+package view
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A rollout makes a row of short terms too, but it stops each old process only once. So a crash loop shows
+// in relapses: failures that a holder reports, crashes at once, and short terms of a restarted process (rule CrashLoop).
+const (
+	loopRelapses = 3
+	// rolloutHops is the number of short terms that holders with ever new names may have before they count as restarted.
+	rolloutHops = 3
+)
+
+// trialTime is how long a term must work to end a crash loop.
+func (g *Group) trialTime() time.Duration {
+	return min(time.Minute, time.Duration(g.Policy.Health.HoldDown))
+}
+
+// countClosedTerm is called at the end of the open term, for the ends that are neither a reported failure nor a lapse.
+func (f *recordApplier) countClosedTerm(c *Component) {
+	t, s := c.Term, c.handoverState().Failures
+	switch isOrderly := f.isOrderlyEnd(c); {
+	case t.Began == 0, s != nil && s.Epoch == t.Epoch:
+	case s == nil && (c.LastEndedTerm() == nil || !f.group.isShort(c, t.StoppedAt())): // a single failover needs no memory
+	case t.Yield == nil && (!isOrderly || t.workTime() < f.group.settleTime()):
+		f.countShortTerm(c, t.StoppedAt(), "", isOrderly)
+	case s != nil && (!s.IsLoop() || !f.group.isShort(c, t.StoppedAt())):
+		c.Handover.Failures = nil
+	}
+}
+
+func (f *recordApplier) isOrderlyEnd(c *Component) bool {
+	d := journal.RevokeOf(f.record.Event.Data)
+	return c.Term.Released || c.vacancy().End == journal.EndReleased || (d != nil && isVoluntary(d.Reason))
+}
+
+func (f *recordApplier) isLapse() bool {
+	d := journal.RevokeOf(f.record.Event.Data)
+	return d != nil && d.Lease != nil && !f.component.Term.Released
+}
+
+// isShort reports whether the open term has stopped before it proved itself. One that has not ended a page did not.
+func (g *Group) isShort(c *Component, stopped time.Time) bool {
+	page := c.lossPage()
+	return c.Term.Began == 0 || stopped.Sub(c.Term.Began.time()) < g.trialTime() || (page != nil && page.Sequence < c.Term.Epoch)
+}
+
+// countShortTerm adds the open term to the component's series. A long one begins a new series.
+func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report string, isOrderly bool) {
+	g, h, t := f.group, c.mutableHandover(), c.Term
+	isShort := g.isShort(c, stopped)
+	if h.Failures == nil || !isShort || c.IsJob() || c.need().IsFinished || (c.lossPage() == nil && g.wasBlindSince(c, h.Failures.Last)) {
+		h.Failures = &failureSeries{Since: stopped}
+	}
+	s := h.Failures
+	name, isRestarted := t.Candidate, s.Count >= rolloutHops
+	if k := g.Candidates[name]; k != nil {
+		isRestarted = s.Count > 0 && k.JoinedAt.After(s.Since)
+	} else if c.FromObserver() {
+		name, _, _ = strings.Cut(name, "_") // client-go appends a new id at each start
+	}
+	isRepeated := slices.Contains(s.Holders, name)
+	if !isRepeated {
+		s.Holders = keepNewest(append(s.Holders, name), maxShortListLength)
+	}
+	hasCrashedAtOnce := s.Count > 0 && f.isLapse() && t.workTime() < g.settleTime()
+	if isShort && (report != "" || hasCrashedAtOnce || isRepeated || isRestarted) {
+		s.Relapses++
+	}
+	s.Last, s.Epoch, s.Report, s.Unnoticed = stopped, t.Epoch, report, 0
+	s.Count++
+	if report == "" && !isOrderly {
+		s.Unnoticed = g.Policy.Lease.Duration
+	}
+	if f.role == journal.RoleObserver {
+		s.Unnoticed = policy.Duration(min(f.view.time.Sub(stopped), time.Duration(g.Policy.Health.StaleAfter)))
+	}
+}
+
+// loopingSince returns the start of a crash loop that counts for rule NoLeader, or zero.
+func (d *decider) loopingSince(isLeaderless bool) time.Time {
+	g, t, s := d.group, d.component.Term, d.component.handoverState().Failures
+	if !s.IsLoop() {
+		return time.Time{}
+	}
+	if t != nil && t.Epoch != s.Epoch && t.Began != 0 && earliest(t.StoppedAt(), d.now).Sub(t.Began.time()) >= g.trialTime() {
+		return time.Time{}
+	}
+	// A term that works may be the recovery, so the page does not become due during it.
+	if isLeaderless || s.Last.Sub(s.Since) >= time.Duration(g.Policy.LeaderlessAfter) {
+		return s.Since
+	}
+	return time.Time{}
+}
+
+// hasPassedTrial reports whether a leader that follows a relapse has outlasted the trial. A crash
+// shows only after a lease, so the leader must still be alive that much later.
+func (d *decider) hasPassedTrial() bool {
+	g, c, s := d.group, d.component, d.component.handoverState().Failures
+	if s == nil || s.Relapses == 0 {
+		return true
+	}
+	end := c.Term.Began.time().Add(g.trialTime())
+	if !d.deadlinePassed(end.Add(time.Duration(s.Unnoticed))) {
+		return false
+	}
+	if k := g.Candidates[c.Term.Candidate]; k != nil && g.Policy.Election != policy.Managed && !g.isSeenInLock(c) && !d.isAlive(k) {
+		d.awaitHeartbeat()
+		return false
+	}
+	repeated := g.LastRepeat(c)
+	return repeated.IsZero() || !repeated.Before(end)
+}

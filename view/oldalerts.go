@@ -1,0 +1,243 @@
+package view
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// This file has the alerts for outages up to version 8 of the rules, in which each had its own clock
+// and its own end. A journal needs them until its upgrade is finished, and verify needs them for good.
+
+const somebodyLeads = "there is a leader, or none is needed"
+
+// showedWork reports whether the end of an alert meant that a lapsed leader has renewed its lease after all.
+func (f *recordApplier) showedWork(d *journal.Clear) bool {
+	c := f.component
+	return d.Reason == somebodyLeads && (!f.group.has(feature.Failures) || (c.Term.Confirmed && f.group.needsLeader(c)))
+}
+
+// retireNoSuccessorAlert ends the warning if it has outlasted these rules.
+func (d *decider) retireNoSuccessorAlert() {
+	d.clearAlert(alertNoSuccessor, "it was stopped before the upgrade, and is not wanted until it is used again", 0)
+}
+
+// updateNoLeaderAlert raises the alert NoLeader once a component has been
+// without a leader for longer than the policy allows, and clears it afterwards.
+func (d *decider) updateNoLeaderAlert() {
+	g, c := d.group, d.component
+	if state, _ := g.Availability(c); state == NotKnown && !c.IsSilent() {
+		return // the election can't be observed, so there may well be a leader
+	}
+
+	since := d.leaderlessSince()
+	isLeaderless := !since.IsZero()
+	if isLeaderless && g.has(feature.Downtime) && g.Policy.Election != policy.Managed && len(g.Unobserved) > 0 {
+		return // a holder that does not report may have followed the service
+	}
+	if isLeaderless && d.hasLasted(since) {
+		d.raiseNoLeaderAlert(since)
+		return
+	}
+
+	if i := slices.IndexFunc(c.Alerts, func(a Alert) bool { return a.Name == alertNoLeader }); i >= 0 {
+		d.clearNoLeaderAlert(&c.Alerts[i], since)
+	}
+}
+
+// clearNoLeaderAlert is called if a leader is not overdue. since is the start of the present gap, or zero.
+func (d *decider) clearNoLeaderAlert(alert *Alert, since time.Time) {
+	g, c, isLeaderless := d.group, d.component, !since.IsZero()
+	grantedSinceAlert := c.Epoch > alert.Sequence
+	if t := c.Term; t != nil && g.has(feature.Failures) && !t.HasLapsed() && t.ConfirmedBy > alert.Sequence {
+		grantedSinceAlert = true
+	}
+	switch {
+	case !isLeaderless && (grantedSinceAlert || d.isLeaseRenewed()):
+		d.clearAlert(alertNoLeader, somebodyLeads, 0)
+	case !isLeaderless:
+	// This instance has just taken over, and can't tell yet whether the holder
+	// is renewing its lease. The alert NoLeader stays until it can.
+	case grantedSinceAlert:
+		d.clearAlert(alertNoLeader, "somebody led in between", c.Epoch)
+	case g.has(feature.Failures) && g.Policy.Election == policy.Managed && g.Configured < alert.Sequence:
+		// The policy is the same. The alert has counted from a heartbeat that has been replaced since.
+	case since.Before(alert.Since), since.Equal(alert.Since) && !g.has(feature.LastRenewal):
+		d.clearAlert(alertNoLeader, "the policy allows for more time", 0)
+	}
+}
+
+// leaderlessSince returns the time since which the component is known to have
+// lacked a leader, or zero if it has one or needs none.
+func (d *decider) leaderlessSince() time.Time {
+	c := d.component
+	since := c.LeaderlessSince
+	if state, _ := d.group.Availability(c); state == NotWanted && d.group.has(feature.Availability) {
+		since = time.Time{}
+	}
+	if !d.group.isSuccessorOverdue(c) && !d.hasLapsedBeforeWork() {
+		since = time.Time{}
+	}
+
+	// The journal doesn't show an expired lease until the term is revoked.
+	if c.Term != nil && d.group.needsLeader(c) {
+		since = earliest(since, d.lapseSince())
+	}
+	since = earliest(since, d.crashLoopSince(!since.IsZero() && !since.After(d.now)))
+	if since.IsZero() {
+		return since
+	}
+
+	// There may have been a leader while the election was not observed.
+	return maxTime(maxTime(since, c.vacancy().NeededSince), d.group.lastUnobservedTime(c))
+}
+
+// hasLapsedBeforeWork reports whether the gap is older than the open term, whatever confirm has arrived since.
+func (d *decider) hasLapsedBeforeWork() bool {
+	t := d.component.Term
+	return t != nil && d.group.has(feature.Failures) && t.HasLapsed() && t.Began == 0 && !d.leaseExpiredSince().IsZero()
+}
+
+// endFailureSeries is called at the end of the open term. One that has worked and not failed ends the series.
+func (c *Component) endFailureSeries() {
+	if h := c.Handover; h != nil && h.Failures != nil && h.Failures.Epoch != c.Term.Epoch && c.Term.Began != 0 {
+		h.Failures = nil
+	}
+}
+
+// crashLoopSince returns the start of the crash loop that counts for rule NoLeader, or zero.
+func (d *decider) crashLoopSince(isLeaderless bool) time.Time {
+	g, c, s := d.group, d.component, d.component.handoverState().Failures
+	if !s.IsLoop() || !d.group.needsLeader(c) {
+		return time.Time{}
+	}
+	if t := c.Term; t != nil && t.Epoch != s.Epoch && t.Began != 0 {
+		hasSettled := t.workTime() >= g.settleTime() || (t.Stopped == 0 && d.deadlinePassed(t.Began.time().Add(g.settleTime())))
+		if hasSettled {
+			return time.Time{}
+		}
+	}
+	// A term that works may be the recovery, so the alert does not become due during it.
+	observed := s.Last.Sub(maxTime(s.Since, g.lastUnobservedTime(c)))
+	if isLeaderless || isAlertActive(c.Alerts, alertNoLeader) || observed >= time.Duration(g.Policy.LeaderlessAfter) {
+		return s.Since
+	}
+	return time.Time{}
+}
+
+// updateLeaderSilentAlert raises or clears the alert LeaderSilent. An instance that has
+// just taken over finds nobody silent, so only a new sign of life shows that the leader is back.
+func (d *decider) updateLeaderSilentAlert() {
+	g, c, t := d.group, d.component, d.component.Term
+	if !g.has(feature.SignsOfLife) {
+		d.updateAgentAlert(alertLeaderSilent)
+		return
+	}
+	switch raised := alertSequence(c.Alerts, alertLeaderSilent); {
+	case !g.isLed(c):
+		d.clearAlert(alertLeaderSilent, "the silent leader is known to lead no more", 0)
+	case raised != 0 && raised < t.Epoch:
+		d.clearAlert(alertLeaderSilent, t.Candidate+" has begun a new term", t.Epoch)
+	case g.isSeenInLock(c):
+		d.clearAlert(alertLeaderSilent, "the leader is seen to hold its lock", 0)
+	case raised != 0:
+		if d.wasHeardSince(g.Reporter(t), raised) {
+			d.clearAlert(alertLeaderSilent, "the leader was heard again", 0)
+		}
+	case d.isSilent(g.Reporter(t)) && g.expectsSigns(t, d.liveness) && !d.hasLeaseRunOut():
+		d.raiseLeaderSilentAlert()
+	}
+}
+
+// clearYieldBlockedAlert clears the alert YieldBlocked when the leader is
+// healthy, was told to yield, or has lost its term.
+func (d *decider) clearYieldBlockedAlert() {
+	t := d.component.Term
+	if t == nil || t.Yield != nil || t.Forced || d.hasHolderRecovered() || d.isYieldPreventedByPause() {
+		d.clearAlert(alertYieldBlocked,
+			"the leader is healthy again, or is being replaced", 0)
+	}
+}
+
+// hasHolderRecovered reports whether the leader fails no more. One that was kept although it failed
+// must pass its checks for that, since its health is merely unknown after a silence or a restart.
+func (d *decider) hasHolderRecovered() bool {
+	t := d.component.Term
+	k := d.group.Candidates[t.Candidate]
+	if k == nil || t.Held == 0 || k.Rank != healthUnknown || d.isHolderFailing() || !d.group.has(feature.FactualAlerts) {
+		return !d.isHolderFailing()
+	}
+	// A process that reports no check for so long has none any more.
+	return len(k.Checks) == 0 && d.deadlinePassed(t.notes().RestartedAt.Add(time.Duration(d.group.Policy.Health.StaleAfter)))
+}
+
+// isYieldPreventedByPause reports whether the leader should yield, and only the
+// pause of the group prevents it.
+func (d *decider) isYieldPreventedByPause() bool {
+	wasBlocked := isAlertActive(d.component.Alerts, alertYieldBlocked)
+	return d.group.has(feature.PauseStopsYields) && d.group.Paused && wasBlocked && d.isHolderFailing() &&
+		d.isYieldAllowed() && d.bestSuccessor() != ""
+}
+
+// updateUnhealthyLeaderAlert keeps the alert SoleUnhealthy active while the
+// leader is a failing candidate that was elected for lack of a better one.
+func (d *decider) updateUnhealthyLeaderAlert() {
+	if t := d.component.Term; t != nil && t.Sole {
+		d.raiseAlert(alertSoleUnhealthy, t.Epoch, func() string {
+			return t.Candidate + " is unhealthy, and was elected because no standby was healthy"
+		})
+		return
+	}
+	d.clearAlert(alertSoleUnhealthy, "the leader is healthy again, or has been replaced", 0)
+}
+
+// updateKeptLeaderAlert covers an unhealthy leader that stays by an operator's pause or forced transfer.
+func (d *decider) updateKeptLeaderAlert() {
+	d.delay = time.Duration(staleAfter(d.group))
+	var reason string
+	if g, c := d.group, d.component; g.isLed(c) && (g.Paused || c.Term.Forced) && !isAlertActive(c.Alerts, alertYieldBlocked) {
+		if k := g.Candidates[c.Term.Candidate]; d.hasKeptFailing(k) {
+			reason = k.Name + " is unhealthy, and leads because of a pause or a forced transfer: " + d.healthFailureReason()
+		}
+	}
+	d.setAlert(alertLeaderUnhealthy, reason, "no order keeps an unhealthy leader any more")
+}
+
+func (d *decider) updateNoSuccessorAlert() {
+	var reason string
+	if state, since := d.group.Availability(d.component); state == Down && d.group.isAfterGoodbye(d.component) && d.hasLasted(since) {
+		reason = "nobody has led since an orderly stop at " + formatTime(since)
+	} else if state == NotKnown {
+		return
+	}
+	d.setAlert(alertNoSuccessor, reason, "a candidate has come, or the election has ended")
+}
+
+// silenceAfterRestore returns the note that keeps a leader unknown for as long as
+// its alert LeaderSilent lasts, or nil if none is due.
+//
+// The lost time takes the place of a silence, because a successor may be in the
+// targets. A target that still shows the silent leader ends the lost time, but is
+// no sign of life. So the silence continues where the lost time has ended.
+func (g *Group) silenceAfterRestore(c *Component, live Liveness) *journal.Watch {
+	all := c.handoverState().Interruptions
+	if len(all) == 0 || !g.has(feature.SignsOfLife) {
+		return nil
+	}
+	last, raised := &all[len(all)-1], alertSequence(c.Alerts, alertLeaderSilent)
+	if raised == 0 && c.IsSilent() && strings.HasSuffix(last.Reason, hasBeenSilent) {
+		// A note is never void, so it may land after the alert's end. A period without a length takes it back.
+		return &journal.Watch{Target: silenceObserver, Gap: true, Since: last.Since, Until: last.Since, Reason: last.Reason}
+	}
+	if last.Observer != RestoreObserver || last.Until.IsZero() || !g.isLed(c) || raised < c.Term.Epoch {
+		return nil
+	}
+	if d := (decider{group: g, liveness: live}); g.isSeenInLock(c) || d.wasHeardSince(g.Reporter(c.Term), raised) {
+		return nil // the alert is about to end
+	}
+	return &journal.Watch{Target: silenceObserver, Gap: true, Since: last.Until, Reason: c.Term.Candidate + hasBeenSilent}
+}

@@ -1,0 +1,90 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/leadership-journal/journald/policy"
+)
+
+// This file has the part of a page that tells what is in the way, and which command comes next.
+
+func (d *decider) subject() string { return d.group.Name + "/" + d.component.Name }
+
+// nextSteps is for a page whose cause lies outside journald.
+func (d *decider) nextSteps() string {
+	text := fmt.Sprintf("see `journald why %[1]s`, or run `journald forget %[1]s --reason ...` if it is retired", d.subject())
+	if d.component.FromObserver() {
+		text += ", or add it to the observer's exclude if it is no election"
+	}
+	return text
+}
+
+// orderInTheWay names a pause or an exclusion that prevents a failover, or returns "".
+func (d *decider) orderInTheWay() string {
+	g := d.group
+	if g.Paused && (g.Policy.Election == policy.Managed || g.isLed(d.component)) {
+		return "the group is paused until `journald resume " + g.Name + " --reason ...`"
+	}
+	var excluded []string
+	for _, k := range g.candidatesFor(d.component) {
+		isLeader := g.isLed(d.component) && d.component.Term.Candidate == k.Name
+		if k.Excluded && k.Absence == nil && !isLeader {
+			excluded = append(excluded, k.Name)
+		}
+	}
+	if excluded == nil {
+		return ""
+	}
+	slices.Sort(excluded)
+	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason ...`", listNames(excluded), g.Name, excluded[0])
+}
+
+// whyNobodyLeads completes the reason of the page NoLeader.
+func (d *decider) whyNobodyLeads() string {
+	c, w := d.component, d.component.Workload()
+	cause := d.orderInTheWay()
+	switch last := c.LastEndedTerm(); {
+	case cause != "":
+		return cause + "; see `journald why " + d.subject() + "`"
+	case c.handoverState().Failures.IsLoop(), c.Term != nil && c.Term.Ready == "false":
+		return d.nextSteps()
+	case c.Term != nil && !c.Term.Confirmed:
+		cause = c.Term.Candidate + " has won, but has not confirmed"
+	case w.IsWanted:
+		cause = truncate(w.Name) + " still asks for a pod"
+	case c.Term != nil:
+		cause = "nobody has taken over from " + c.Term.Candidate
+	case last != nil:
+		cause = "nobody has taken over from " + last.Candidate
+	default:
+		cause = "nobody has won the election yet"
+	}
+	return cause + "; " + d.nextSteps()
+}
+
+// whyLeaderStays completes the reason of the page for an unhealthy leader.
+func (d *decider) whyLeaderStays() string {
+	var cause string
+	switch t, successor := d.component.Term, d.bestSuccessor(); {
+	case t.Yield != nil:
+		cause = "it has not obeyed the order to step down"
+	case t.Forced:
+		cause = "it leads by a forced transfer"
+	case successor == "" || !d.isYieldAllowed():
+		cause = cmp.Or(d.orderInTheWay(), d.yieldBlockedReason(successor))
+	default:
+		cause = cmp.Or(d.orderInTheWay(), "no standby is known to be healthier")
+	}
+	return cause + "; see `journald describe " + d.subject() + "`"
+}
+
+// listNames joins the first few of a sorted list.
+func listNames(names []string) string {
+	if len(names) <= maxShortListLength {
+		return truncate(strings.Join(names, ", "))
+	}
+	return fmt.Sprint(listNames(names[:maxShortListLength]), " and ", len(names)-maxShortListLength, " more")
+}

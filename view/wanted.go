@@ -1,0 +1,214 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// demand tells whether a component should have a leader, and if not, why.
+type demand int
+
+const (
+	wanted   demand = iota
+	ended           // somebody has ended the election
+	idle            // between the runs of a job or a mutex
+	optional        // by the policy
+	removed         // its workload or its lock is gone
+	unused          // journald has not seen it in use
+)
+
+// demand is rule Wanted, for the time in which no leader is known to work. An uninstall, a reboot and a failed
+// deployment all begin with the same clean stop, so no row reads how a leader has stopped, or what is published.
+func (g *Group) demand(c *Component, isAlive func(*Candidate) bool) demand {
+	n, workload := c.need(), c.Workload()
+	isWorkloadRead := workload.Epoch != 0 && workload.Epoch == c.Epoch
+	waits := func(k *Candidate) bool { return g.contends(c, k) && isAlive(k) }
+	switch {
+	case c.HasEnded() && !n.IsEndInferred:
+		return ended
+	case slices.ContainsFunc(c.candidates, waits):
+		return wanted
+	case c.IsJob(), n.IsFinished:
+		return idle
+	case g.Policy.Optional != "" && g.Policy.Optional.Covers(c.Name):
+		return optional
+	case isWorkloadRead && workload.IsWanted:
+		return wanted
+	case isWorkloadRead, n.IsDeleted && workload.Name == "":
+		return removed
+	case !n.UnusedSince.IsZero(), c.Epoch == 0 && !n.IsContended && !c.HasCandidates():
+		return unused
+	}
+	return wanted
+}
+
+// contends reports whether a candidate promises signs of life, and is neither a job's nor a mutex's.
+func (g *Group) contends(c *Component, k *Candidate) bool {
+	isOfMutex := c.need().IsFinished && (c.FromObserver() || c.need().FinishedBy == k.Name)
+	return k.Tick == nil && !isOfMutex && (g.Policy.Election == policy.Managed || k.SendsHeartbeats || k.reportsHealth())
+}
+
+// recordedDemand goes by the journal alone, which learns of a candidate's death only after staleAfter.
+func (g *Group) recordedDemand(c *Component) demand {
+	return g.demand(c, func(k *Candidate) bool { return k.Absence == nil })
+}
+
+// isWanted also goes by the heartbeats, so that the killed candidates of an optional service page nobody.
+func (d *decider) isWanted() bool {
+	return wanted == d.group.demand(d.component, func(k *Candidate) bool {
+		if k.Absence == nil && !d.isAudit && (!d.isAlive(k) || d.isSilent(k.holderKey(d.group))) {
+			d.awaitHeartbeat()
+			return false
+		}
+		return k.Absence == nil
+	})
+}
+
+// awaitHeartbeat makes the rules run again soon, since a heartbeat is no record.
+func (d *decider) awaitHeartbeat() {
+	d.reevaluateAt(d.now.Add(time.Duration(d.group.Policy.Lease.RenewEvery)))
+}
+
+// need has the evidence for rule Wanted that has arrived since the last join or grant.
+type need struct {
+	IsFinished bool   `json:"finished,omitzero"`
+	FinishedBy string `json:"finishedBy,omitzero"`
+	IsDeleted  bool   `json:"deleted,omitzero"`
+	// IsContended is set if the election has been in use, although it has had no term.
+	IsContended bool `json:"contended,omitzero"`
+	// UnusedSince is set if it was out of use when journald, or these rules, first looked at it.
+	UnusedSince time.Time `json:"unusedSince,omitzero"`
+	// IsEndInferred is set if the election has ended only because it is removed, which better evidence undoes.
+	IsEndInferred bool `json:"endInferred,omitzero"`
+	// ChangedAt is the date of the newest evidence, up to which a downtime stays one.
+	ChangedAt time.Time `json:"changedAt,omitzero"`
+}
+
+// need is only for reading.
+func (c *Component) need() *need { return cmp.Or(c.handoverState().Need, &noNeed) }
+
+// changeNeed returns the evidence for writing.
+func (c *Component) changeNeed(at time.Time) *need {
+	h := c.mutableHandover()
+	if h.Need == nil {
+		h.Need = &need{}
+	}
+	h.Need.ChangedAt = maxTime(h.Need.ChangedAt, maxTime(at, c.LeaderlessSince)).UTC()
+	return h.Need
+}
+
+// noteLockEnd takes the evidence in an observer's word for a free lock.
+func (f *recordApplier) noteLockEnd(end string) {
+	switch c := f.component; {
+	case !f.group.has(feature.WantedLeaders):
+	case end == journal.EndDeleted:
+		f.noteDeletion()
+	case end == journal.EndFinished && c.FromObserver():
+		c.changeNeed(c.LeaderlessSince).IsFinished = true
+	case end == journal.EndAbandoned, end == journal.EndReleased && c.Epoch == 0:
+		c.changeNeed(c.LeaderlessSince).UnusedSince = c.LeaderlessSince
+	case c.Epoch == 0:
+		c.changeNeed(c.LeaderlessSince).IsContended = true
+	}
+}
+
+// noteDeletion is called when the object that holds an election's lock is gone.
+func (f *recordApplier) noteDeletion() {
+	if f.group.has(feature.WantedLeaders) {
+		f.component.changeNeed(f.occurredAt).IsDeleted = true
+	} else {
+		f.endElection()
+	}
+}
+
+// noteFinished is called when the holder of the open term has said that its work is done.
+func (f *recordApplier) noteFinished(c *Component) {
+	if f.group.has(feature.WantedLeaders) {
+		n := c.changeNeed(f.occurredAt)
+		n.IsFinished, n.FinishedBy = true, c.Term.Candidate
+	}
+}
+
+// noteContention keeps an election without a term wanted after its contenders are gone.
+func (f *recordApplier) noteContention(c *Component) {
+	if c.Epoch == 0 && !c.need().IsContended && f.group.has(feature.WantedLeaders) {
+		c.changeNeed(f.occurredAt).IsContended = true
+	}
+}
+
+// followDemand begins or ends the downtime of a component after a record, and ends the election of a removed one.
+func (f *recordApplier) followDemand(c *Component) {
+	g := f.group
+	isLed := g.isLed(c) || g.hasObservedLeader(c)
+	if isLed && !c.IsSilent() {
+		c.LeaderlessSince = time.Time{}
+		f.noteContention(c)
+		if w := c.handoverState().Workload; w != nil && w.Epoch != 0 {
+			w.Epoch, w.IsWanted = 0, false // it was read for a gap that is over
+		}
+		return
+	}
+
+	demand := g.recordedDemand(c)
+	if demand == wanted {
+		if c.HasEnded() {
+			c.Handover.EndedAt, c.Handover.Need.IsEndInferred = time.Time{}, false
+			f.view.queue.add(g, nil)
+		}
+		if !g.isLed(c) && c.LeaderlessSince.IsZero() {
+			c.LeaderlessSince = f.view.time
+		}
+		return
+	}
+	if !c.LeaderlessSince.IsZero() {
+		c.changeNeed(f.evidenceDate())
+	}
+	if demand == removed && !c.HasEnded() {
+		f.markEnded(c, c.changeNeed(f.evidenceDate()).ChangedAt)
+		c.Handover.Need.IsEndInferred = true
+	}
+	c.LeaderlessSince = time.Time{}
+}
+
+// evidenceDate returns the time from which the record shows that no leader is wanted.
+func (f *recordApplier) evidenceDate() time.Time {
+	switch d := f.record.Event.Data.(type) {
+	case *journal.Stale:
+		return minTime(d.Since, f.view.time)
+	case *journal.Watch:
+		if d.Absence != nil {
+			return minTime(d.Absence.Since, f.view.time)
+		}
+	}
+	return f.occurredAt
+}
+
+// endUnusedElection ends the election of a mutex soon, and that of an optional component
+// once retention may remove it (rule ElectionEnd).
+func (d *decider) endUnusedElection() {
+	g, c := d.group, d.component
+	state, _ := g.Availability(c)
+	if c.Leader() == nil && c.Term == nil || state != NotWanted && !c.IsSilent() {
+		return
+	}
+	end := journal.Withdraw{Ends: true}
+	switch demand := g.recordedDemand(c); {
+	case demand == idle && !c.IsJob() && c.Term == nil && d.deadlinePassed(c.need().ChangedAt.Add(time.Duration(g.Policy.LeaderlessAfter))):
+		end.Reason = "its last holder has finished"
+	case demand == optional && g.forgetAfter != 0 && d.isUnused(c.handoverState().Used) && !d.worksWithoutAgent():
+		end.Reason = "it is optional, and has not been used for " + g.forgetAfter.String()
+	default:
+		return
+	}
+	if end.Decision = new(journal.Decision); c.Term != nil {
+		end.Session = c.Term.Session
+	} else {
+		end.Session = c.Leader().Session
+	}
+	d.decidedEvents, d.causeSequences = []journal.Data{new(end)}, sequenceAsCauseList(c.leadershipLossSequence())
+}
