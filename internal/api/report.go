@@ -57,6 +57,8 @@ type ComponentReport struct {
 	Failovers int `json:"failovers"`
 	Handovers int `json:"handovers"`
 	Unclear   int `json:"unclear"`
+	// FailedRuns counts those of the failovers that were runs of a job.
+	FailedRuns int `json:"failedRuns,omitzero"`
 
 	Causes []CauseCount `json:"causes"` // the most frequent first
 
@@ -109,7 +111,7 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 	var lines [][]string
 	if withHeader {
 		lines = append(lines, strings.Fields("group component availability ledSeconds downtimeSeconds unobservedSeconds "+
-			"outages longestOutageSeconds longestOutageSince unmeasured failovers handovers unclear causes from to unhealthySeconds"))
+			"outages longestOutageSeconds longestOutageSince unmeasured failovers handovers unclear causes from to failedRuns unhealthySeconds"))
 	}
 	number := func(n float64) string { return strconv.FormatFloat(n, 'f', 3, 64) }
 	for i := range r.Components {
@@ -121,7 +123,7 @@ func (r *Report) WriteCSV(out io.Writer, withHeader bool) error {
 			TextCell(c.Group), TextCell(c.Component), availability, number(c.Led), number(c.Downtime), number(c.Unobserved),
 			strconv.Itoa(c.Outages), number(c.LongestOutage), TimeCell(c.LongestOutageSince), strconv.Itoa(c.Unmeasured),
 			strconv.Itoa(c.Failovers), strconv.Itoa(c.Handovers), strconv.Itoa(c.Unclear), TextCell(c.CausesText()),
-			TimeCell(r.From), TimeCell(r.To), number(c.Unhealthy),
+			TimeCell(r.From), TimeCell(r.To), strconv.Itoa(c.FailedRuns), number(c.Unhealthy),
 		})
 	}
 	if err := csv.NewWriter(out).WriteAll(lines); err != nil {

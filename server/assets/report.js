@@ -20,6 +20,7 @@ import { sentence } from "./words.js";
  * @property {number} unobservedSeconds
  * @property {number} unmeasured
  * @property {number} failovers
+ * @property {number} [failedRuns]
  * @property {number} handovers
  * @property {number} unclear
  * @property {{cause: string, count: number}[]} causes
@@ -110,6 +111,9 @@ function remark({ requestedFrom, indexing, from, journalBegan }) {
 /** @param {Figures} c */
 const causesText = (c) => c.causes.map(({ cause, count }) => `${cause} (${count})`).join(", ");
 
+/** @param {Figures} c */
+const failoversText = (c) => (c.failedRuns ? `${c.failovers} (failed runs: ${c.failedRuns})` : c.failovers);
+
 /** @param {number} seconds */
 const lengthText = (seconds) => (seconds ? duration(Math.max(seconds * 1000, 1)) : "none");
 
@@ -126,5 +130,5 @@ function row(c, { from, to }) {
     c.availability === undefined ? "not known" : c.availability.toFixed(3) + " %",
     c.unmeasured ? (c.downtimeSeconds ? lengthText(c.downtimeSeconds) + " or more" : "not known") : lengthText(c.downtimeSeconds),
     since ? h("a", { href: link({ group, component, at: middle }), title: "since " + timeText(since) }, lengthText(c.longestOutageSeconds)) : "none",
-    lengthText(c.unobservedSeconds), c.failovers, c.handovers, c.unclear, name(causesText(c) || "–")];
+    lengthText(c.unobservedSeconds), failoversText(c), c.handovers, c.unclear, name(causesText(c) || "–")];
 }

@@ -92,6 +92,9 @@ func (l *lane) countCauses(out *api.ComponentReport, r tracker.Interval) {
 		if e.IsChange() {
 			cause := e.Cause()
 			counts[api.CauseCount{Cause: cause.Name, Kind: cause.Kind}]++
+			if t.isRun && cause.Kind == words.Failover {
+				out.FailedRuns++
+			}
 		}
 		if e.Incident != "" && !slices.Contains(out.Incidents, e.Incident) && len(out.Incidents) < maxIncidents {
 			out.Incidents = append(out.Incidents, e.Incident)

@@ -17,6 +17,7 @@ type term struct {
 	candidate                 internedString
 	ending                    unique.Handle[tracker.Ending] // few combinations occur, so terms share them
 	isLate                    bool
+	isRun                     bool // of a job
 }
 
 func newTerm(t *tracker.Term) term {
@@ -24,6 +25,13 @@ func newTerm(t *tracker.Term) term {
 		granted: pointAt(t.Epoch, t.Since), confirmed: pointAt(t.ConfirmedBy, t.ConfirmedAt), ended: pointAt(t.EndedBy, t.Until),
 		candidate: unique.Make(t.Candidate), ending: shortEnding(t.Ending), isLate: t.IsLate,
 	}
+}
+
+// update takes the newest facts of a term that was open.
+func (t *term) update(from *tracker.Term, c *view.Component) {
+	isRun := t.isRun || (c.IsJob() && from.ConfirmedBy != 0)
+	*t = newTerm(from)
+	t.isRun = isRun
 }
 
 func shortEnding(e tracker.Ending) unique.Handle[tracker.Ending] {
@@ -63,7 +71,7 @@ func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
 	x.entryCount -= l.entries()
 	change := l.track.Update(s, c)
 	if change.Ended != nil {
-		*l.openTerm() = newTerm(change.Ended)
+		l.openTerm().update(change.Ended, c)
 	}
 	if change.Began {
 		l.terms = append(l.terms, term{})
@@ -72,7 +80,7 @@ func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
 	case *journal.Push, *journal.Health: // most records are of these kinds, which change no term
 	default:
 		if c.Term != nil {
-			*l.openTerm() = newTerm(new(l.track.OpenTerm(s.Group, c)))
+			l.openTerm().update(new(l.track.OpenTerm(s.Group, c)), c)
 			l.firstGrant = cmp.Or(l.firstGrant, l.openTerm().granted)
 		}
 	}

@@ -76,6 +76,7 @@ func (p *reportCommand) run(ctx context.Context, name string) error {
 		err = out.YAML(report)
 	default:
 		err = out.Print(cli.NewListing(report.Components, reportColumns(), reportedName))
+		p.printFailedRuns(report)
 		p.printIncidents(report)
 		p.printRange(report)
 	}
@@ -128,6 +129,14 @@ func (p *reportCommand) read(ctx context.Context, name string) (*api.Report, err
 func setIfNotEmpty(query url.Values, name, value string) {
 	if value != "" {
 		query.Set(name, value)
+	}
+}
+
+func (p *reportCommand) printFailedRuns(r *api.Report) {
+	for i := range r.Components {
+		if c := &r.Components[i]; c.FailedRuns > 0 {
+			fmt.Fprintf(p.Err, "The job %s had %s.\n", cli.Printable(reportedName(c)), cli.Plural(c.FailedRuns, "failed run"))
+		}
 	}
 }
 
