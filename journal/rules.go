@@ -92,7 +92,11 @@ func (d *Join) validate(c *checker) {
 	c.notNegative("stopWithin", d.StopWithin)
 	c.notNegative("oncePer", d.OncePer)
 	c.notNegative("waited", d.Waited)
+	c.notNegative("alertAfter", d.AlertAfter)
 	c.safeInteger("lapsed", d.Lapsed)
+	if d.AlertAfter != 0 && !d.Job {
+		c.fail("alertAfter", "needs job: true")
+	}
 	if d.OncePer != 0 && !d.Job {
 		c.fail("oncePer", "needs job: true")
 	}
@@ -111,6 +115,11 @@ func (d *Leave) validate(c *checker) {
 	c.candidate(d.Candidate)
 	c.incarnation(d.Incarnation)
 	c.reason(d.Reason, optional)
+	if t := d.GaveUp; t != nil {
+		c.name("gaveUp.component", t.Component, componentChars)
+		c.notNegative("gaveUp.oncePer", t.OncePer)
+		c.notNegative("gaveUp.waited", t.Waited)
+	}
 }
 
 func (d *Grant) validate(c *checker) {

@@ -171,7 +171,8 @@ func TestMembersSinceRules3(t *testing.T) {
 	for kind, members := range map[string]string{
 		"grant":    `{"candidate":"a","session":"s","continues":"r","follows":"*","revokes":{"session":"r","reason":"x"},"projector":7,"basis":0,"seen":90}`,
 		"revoke":   `{"session":"s","reason":"x","end":"released","lease":{"renewed":"2026-08-01T10:00:00Z","proven":"2026-08-01T09:00:00Z","sequence":1}}`,
-		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true,"renews":true,"stopWithin":"15s","job":true,"oncePer":"1h","waited":"5s","defers":true,"lapsed":4}`,
+		"join":     `{"candidate":"a","incarnation":"1","components":["web"],"managed":true,"renews":true,"stopWithin":"15s","job":true,"oncePer":"1h","waited":"5s","alertAfter":"2h","defers":true,"lapsed":4}`,
+		"leave":    `{"candidate":"a","incarnation":"1","gaveUp":{"component":"web","oncePer":"1h","waited":"5s"}}`,
 		"transfer": `{"actor":"a","reason":"x","projector":7,"basis":40,"cause":[9]}`,
 		"reject":   `{"sequence":9,"actor":"a","reason":"x","projector":7,"basis":40}`,
 		"takeover": `{"instance":"a","rules":5,"forgetAfter":"1h","lastActive":"2026-08-01T03:12:00Z",` +
@@ -202,7 +203,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			continue
 		}
 		if slices.Contains([]string{"Adopts", "Retires", "Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
-			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Waited", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
+			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Waited", "AlertAfter", "GaveUp", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "alertRenewed", "alertSubject", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}

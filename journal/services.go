@@ -34,6 +34,8 @@ type Join struct {
 	OncePer policy.Duration `json:"oncePer,omitzero"`
 	// Waited is the time from that start until this event was sent.
 	Waited policy.Duration `json:"waited,omitzero"`
+	// AlertAfter is the longest time for which a job may go without a successful run. Zero keeps that of earlier joins.
+	AlertAfter policy.Duration `json:"alertAfter,omitzero"`
 	// Defers has the join refused while another process of this name holds a managed term.
 	// Terms with an epoch up to Lapsed don't count, since the sender has seen their lease end.
 	Defers bool   `json:"defers,omitzero"`
@@ -51,7 +53,16 @@ type Leave struct {
 	Candidate   string `json:"candidate"`
 	Incarnation string `json:"incarnation"`
 	Reason      string `json:"reason,omitzero"`
+	// GaveUp is set if the process was started to run a job, and could not.
+	GaveUp *Tick `json:"gaveUp,omitzero"`
 	unknownMembers
+}
+
+// Tick is a process's request to run a job. It repeats fields of a [Join], which the process may not have been able to send.
+type Tick struct {
+	Component string          `json:"component"`
+	OncePer   policy.Duration `json:"oncePer,omitzero"`
+	Waited    policy.Duration `json:"waited,omitzero"`
 }
 
 // Grant records that the elector gave leadership to a candidate. It opens a

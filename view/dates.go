@@ -192,6 +192,9 @@ func (w dateWalk) handover(h *Handover) {
 func (w dateWalk) job(j *jobState) {
 	w.in("Began").time(&j.Began)
 	w.in("Tick.At").time(&j.Tick.At)
+	w.in("GaveUp.First").time(&j.GaveUp.First)
+	w.in("Deadline.Since").time(&j.Deadline.Since)
+	w.in("Deadline.Due").time(&j.Deadline.Due)
 	if j.Missed != nil {
 		w.in("Missed.At").time(&j.Missed.At)
 	}

@@ -115,7 +115,7 @@ func (k *Candidate) isOver(g *Group) bool {
 // isOver reports whether nothing keeps a component but its time. An alert does, so a lost
 // leader stays in sight until somebody ends its election.
 func (c *Component) isOver(g *Group, now time.Time) bool {
-	if (c.Term != nil && !c.HasEnded()) || len(c.candidates)+len(c.Alerts) > 0 || now.Before(c.job().keptUntil()) {
+	if (c.Term != nil && !c.HasEnded()) || len(c.candidates)+len(c.Alerts) > 0 || now.Before(c.job().keptUntil()) || c.job().hasDeadline() {
 		return false
 	}
 	h := c.handoverState()

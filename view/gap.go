@@ -392,7 +392,7 @@ func (f *recordApplier) endElection() {
 	}
 	h := c.mutableHandover()
 	f.markEnded(c, cmp.Or(f.group.unwantedSince(c), maxTime(f.occurredAt, c.LeaderlessSince)))
-	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, nil, ""
+	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, f.group.jobAfterEnd(c), ""
 }
 
 func (f *recordApplier) markEnded(c *Component, at time.Time) {

@@ -25,7 +25,7 @@ type jobState struct {
 	// IsByTick is set if it counts from its tick (rule Tick). Under older rules it counts from Began.
 	IsByTick bool `json:"byTick,omitzero"`
 
-	// IsService is set if a candidate that is no job has joined or led since the last run.
+	// IsService is set if a candidate that is no job has joined or led since the last run, or the election has ended.
 	IsService bool `json:"service,omitzero"`
 
 	// Failure describes the last run that has ended, if that has failed, and Failed is its epoch.
@@ -38,6 +38,11 @@ type jobState struct {
 	Unstarted string `json:"unstarted,omitzero"`
 	// Missed is the first tick since the newest run that was due, and could not start.
 	Missed *missedTick `json:"missed,omitzero"`
+
+	GaveUp   failedTicks `json:"gaveUp,omitzero"`
+	Deadline jobDeadline `json:"deadline,omitzero"`
+	// HasOutlastedEnd is set if the last run is known although the election has ended since.
+	HasOutlastedEnd bool `json:"outlastedEnd,omitzero"`
 }
 
 // jobRun has what it takes to undo a run (rule NotStarted).
@@ -60,8 +65,9 @@ type missedTick struct {
 
 // tick is a process's request to run a job.
 type tick struct {
-	At      time.Time       `json:"at"`
-	OncePer policy.Duration `json:"oncePer,omitzero"`
+	At         time.Time       `json:"at"`
+	OncePer    policy.Duration `json:"oncePer,omitzero"`
+	AlertAfter policy.Duration `json:"alertAfter,omitzero"`
 }
 
 // tickOf dates a join by the start of its process (rule Tick).
@@ -69,6 +75,9 @@ func (f *recordApplier) tickOf(d *journal.Join) *tick {
 	t := &tick{At: f.view.time, OncePer: d.OncePer}
 	if f.group.has(feature.Ticks) {
 		t.At = t.At.Add(-time.Duration(d.Waited))
+	}
+	if f.group.has(feature.JobDeadlines) {
+		t.AlertAfter = d.AlertAfter
 	}
 	return t
 }
@@ -140,33 +149,6 @@ func (j *jobState) skipReason(k *Candidate) string {
 	return AlreadyRun + j.Candidate + " started it at " + formatTime(j.Began)
 }
 
-// runBeforeEnd stands in for the state that the end of a job's election has erased, or returns nil. The last confirmed term
-// counts as the run of the period in which it began. Applying a record must not depend on that, since released versions don't.
-func (c *Component) runBeforeEnd() *jobState {
-	j, i := c.job(), c.Intent
-	if j != nil && (j.Confirmed != 0 || j.Latest != nil || j.Unstarted != "") {
-		return nil
-	}
-	if i == nil || i.Leader != nil || i.Ended {
-		return nil
-	}
-	run := func(candidate string, confirmed uint64, began time.Time) *jobState {
-		return &jobState{Candidate: candidate, Confirmed: confirmed, Began: began, Tick: tick{At: began}}
-	}
-	if t := c.Term; t != nil && t.Confirmed {
-		return run(t.Candidate, t.ConfirmedBy, t.Since)
-	}
-	for s := range c.EndedTerms {
-		if s.Ended == i.Sequence { // only the policy has removed the address
-			break
-		}
-		if s.Confirmed != 0 {
-			return run(s.Candidate, s.Confirmed, s.Period().Since)
-		}
-	}
-	return nil
-}
-
 // skips reports whether a candidate's tick gets no run.
 func (d *decider) skips(k *Candidate) bool {
 	if d.isAudit {
@@ -216,16 +198,23 @@ func (f *recordApplier) noteTick(k *Candidate, d *journal.Join) {
 	}
 	for _, name := range k.Components {
 		c := f.group.Components[name]
-		if k.Tick != nil && c.IsJob() && f.group.has(feature.Ticks) {
-			continue // a service's candidate that was killed never leaves
+		staysJob := k.Tick != nil && c.IsJob() && f.group.has(feature.Ticks) // a service's candidate that was killed never leaves
+		if k.Tick != nil {
+			c.mutableHandover().Job = cmp.Or(c.job(), &jobState{})
+			f.noteDeadline(c, k.Tick.AlertAfter)
 		}
-		if k.Tick != nil && c.job() == nil {
-			c.mutableHandover().Job = &jobState{}
-		}
-		if j := c.job(); j != nil {
+		if j := c.job(); j != nil && !staysJob {
 			j.IsService = slices.ContainsFunc(c.candidates, func(other *Candidate) bool { return other.Tick == nil })
 		}
 	}
+}
+
+// hasWaitingService reports whether a candidate that is no job waits for an external lock, and keeps up its signs of life.
+// In a managed group such a candidate gets the next term, which makes the component a service again.
+func (g *Group) hasWaitingService(c *Component) bool {
+	return g.has(feature.JobDeadlines) && g.Policy.Election != policy.Managed && slices.ContainsFunc(c.candidates, func(k *Candidate) bool {
+		return k.Tick == nil && (k.SendsHeartbeats || k.reportsHealth()) && k.SilentSince().IsZero()
+	})
 }
 
 // beginRun is called with the first confirmation of a term.
@@ -240,7 +229,7 @@ func (f *recordApplier) beginRun(c *Component) {
 		j.Unstarted = c.Term.Session
 		return
 	default:
-		c.noteRun(k)
+		f.group.noteRun(c, k)
 	}
 
 	t := tick{At: f.view.time, OncePer: j.Tick.OncePer}
@@ -257,10 +246,10 @@ func (f *recordApplier) beginRun(c *Component) {
 }
 
 // noteRun makes the open term the newest run. Its holder is nil if that has never joined.
-func (c *Component) noteRun(holder *Candidate) {
+func (g *Group) noteRun(c *Component, holder *Candidate) {
 	j, t := c.job(), c.Term
 	if holder != nil {
-		j.IsService = holder.Tick == nil
+		j.IsService = holder.Tick == nil || g.hasWaitingService(c)
 	}
 	j.Latest = nil
 	j.Latest = &jobRun{Session: t.Session, Candidate: t.Candidate, Incarnation: t.Incarnation, Before: *j}
@@ -268,6 +257,9 @@ func (c *Component) noteRun(holder *Candidate) {
 		j.Failed, j.Failure = j.Missed.Sequence, j.Missed.Report
 	}
 	j.Missed = nil
+	if !isAlertActive(c.Alerts, alertRunFailed) {
+		j.GaveUp = failedTicks{}
+	}
 }
 
 func (f *recordApplier) saysNotStarted(reason string) bool {
@@ -298,9 +290,9 @@ func (f *recordApplier) noteUnstartedLeave(k *Candidate, reason string) {
 }
 
 func (f *recordApplier) undoRun(j *jobState, reason string) {
-	run, isService := j.Latest, j.IsService
+	run, isService, deadline := j.Latest, j.IsService, j.Deadline
 	*j = run.Before
-	j.Unstarted, j.IsService = run.Session, isService
+	j.Unstarted, j.IsService, j.Deadline = run.Session, isService, deadline
 	f.noteMiss(j, run.Candidate, reason)
 }
 
@@ -311,15 +303,16 @@ func (f *recordApplier) noteMiss(j *jobState, candidate, reason string) {
 }
 
 // endRun takes a reason for the end of the open term. After an orderly one the run has succeeded.
-func (c *Component) endRun(reason string) {
+func (c *Component) endRun(reason string, now time.Time) {
 	switch j, t := c.job(), c.Term; {
 	case j == nil || !t.Confirmed || j.Failed == t.Epoch || j.Unstarted == t.Session:
+	case j.HasOutlastedEnd && j.Latest == nil: // the run was forgotten
 	case journal.IsFailure(reason):
 		j.Failed, j.Failure = t.Epoch, t.Candidate+" "+truncate(reason)
 	case reason == reasonExpired || reason == reasonLockLost:
 		j.Failed, j.Failure = t.Epoch, t.Candidate+" lost its lease during its run, whose outcome is not known"
 	default:
-		j.Failed, j.Failure = 0, ""
+		j.noteSuccess(now)
 	}
 }
 
@@ -331,13 +324,14 @@ func (j *jobState) keptUntil() time.Time {
 	return j.usedPeriod(j.Tick).Add(time.Duration(j.Tick.OncePer))
 }
 
-func (d *decider) updateRunFailedAlert() {
-	switch j := d.component.job(); {
-	case !d.component.IsJob() || (j.Failed == 0 && j.Missed == nil):
-		d.clearAlert(alertRunFailed, "a later run has succeeded, or the job is retired", 0)
-	case j.Failed != 0:
-		d.raiseAlert(alertRunFailed, j.Failed, func() string { return j.Failure })
-	case d.component.Term == nil && d.deadlinePassed(j.Missed.At.Add(2*maxTickError)): // until then another host may tick
-		d.raiseAlert(alertRunFailed, j.Missed.Sequence, func() string { return j.Missed.Report })
+// jobAfterEnd returns what outlasts the end of an election: the period of the last run, or the next tick would repeat that.
+func (g *Group) jobAfterEnd(c *Component) *jobState {
+	j := c.job()
+	if j == nil || !g.has(feature.JobDeadlines) {
+		return nil
+	}
+	return &jobState{
+		Candidate: j.Candidate, Confirmed: j.Confirmed, Began: j.Began, Tick: j.Tick, IsEarly: j.IsEarly, IsByTick: j.IsByTick,
+		IsService: true, HasOutlastedEnd: true,
 	}
 }

@@ -192,10 +192,17 @@ func TestForgottenJobKeepsItsPeriod(t *testing.T) {
 		{"after a second order", ran + forget + tick + "; leave b; " + forget + tick, ""},
 		{"one of the next period", ran + forget + "wait 24h; " + tick, "grant b"},
 		{"a repeat by hand", ran + forget + "join b job=true", "grant b"},
+		{"an earlier repeat uses up no period", ran + "wait 24h; join a job=true; decide; confirm; leave a; decide; " + forget + tick, "grant b"},
 		{"a service's term is no run", "policy managed onRevoke=clear; join a; decide; confirm; leave a; decide; " + tick, "grant b"},
 	})
 
-	s := playScript(t, ran+forget+tick)
+	s := playScript(t, "takeover 8; "+ran+forget+tick)
 	require.Contains(t, s.web().SkipReason(s.group().Candidates["b"]), "a started it")
 	require.NotEmpty(t, s.group().Proposals(s.web(), s.Now, s.Live), "the grant that 0.5.0 makes must still verify")
+}
+
+func TestJobsRunLeavesAWaitingServiceItsElection(t *testing.T) {
+	const run = "join a heartbeats=true; join b job=true; grant b session=s; confirm"
+	require.False(t, playScript(t, run).web().IsJob())
+	require.True(t, playScript(t, "takeover 8; "+run).web().IsJob())
 }

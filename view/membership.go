@@ -338,6 +338,7 @@ func (k *Candidate) startIncarnation(incarnation string) {
 // applyLeave handles a leave: the candidate takes no part in elections any more
 // (rule Leave).
 func (f *recordApplier) applyLeave(d *journal.Leave) judgement {
+	f.noteFailedTick(d)
 	k := f.group.Candidates[d.Candidate]
 	if k == nil || k.Incarnation != d.Incarnation || k.Joined == 0 {
 		return f.result(Stale, "that incarnation has not joined")

@@ -241,6 +241,9 @@ func maySpeakForComponents(rules access.Rules, id *access.Identity, e *journal.E
 	if join, ok := e.Data.(*journal.Join); ok {
 		return !slices.ContainsFunc(join.Components, isDenied)
 	}
+	if leave, ok := e.Data.(*journal.Leave); ok && leave.GaveUp != nil {
+		return !isDenied(leave.GaveUp.Component)
+	}
 	return e.Component == "" || !isDenied(e.Component)
 }
 

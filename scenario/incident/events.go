@@ -37,7 +37,7 @@ func (t *translator) eventArguments(r *journal.Record) (value yamlMap, ok bool) 
 	case *journal.Join:
 		return joinArguments(d), true
 	case *journal.Leave:
-		return candidateArguments(d.Candidate, d.Incarnation).addIfSet("reason", d.Reason), true
+		return leaveArguments(d), true
 	case *journal.Grant:
 		o = append(o, yamlField{"candidate", d.Candidate}, yamlField{"session", session})
 		if d.Lock != nil {
@@ -147,11 +147,21 @@ func joinArguments(d *journal.Join) yamlMap {
 		addIfSet("job", d.Job).
 		addIfSet("oncePer", d.OncePer).
 		addIfSet("waited", d.Waited).
+		addIfSet("alertAfter", d.AlertAfter).
 		addIfSet("heartbeats", d.Heartbeats).
 		addIfSet("renews", d.Renews).
 		addIfSet("defers", d.Defers && d.Lapsed == 0) // a run has other sequences
 	if len(d.Labels) > 0 {
 		o = o.append("labels", anyMap(d.Labels))
+	}
+	return o
+}
+
+// leaveArguments returns the arguments of a leave step.
+func leaveArguments(d *journal.Leave) yamlMap {
+	o := candidateArguments(d.Candidate, d.Incarnation).addIfSet("reason", d.Reason)
+	if t := d.GaveUp; t != nil {
+		o = o.append("gaveUp", yamlMap{{"component", t.Component}}.addIfSet("oncePer", t.OncePer).addIfSet("waited", t.Waited))
 	}
 	return o
 }

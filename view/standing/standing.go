@@ -60,6 +60,8 @@ type Job struct {
 	Skip    string `json:"skip,omitzero"`    // why this one will not be elected
 	// Tentative is set while the run that Skip names may prove not to have started.
 	Tentative bool `json:"tentative,omitzero"`
+	// HasDeadline is set if journald has taken the alertAfter of its join, which older rules ignore.
+	HasDeadline bool `json:"hasDeadline,omitzero"`
 }
 
 func jobOf(g *view.Group, k *view.Candidate) *Job {
@@ -67,7 +69,7 @@ func jobOf(g *view.Group, k *view.Candidate) *Job {
 		return nil
 	}
 	c := g.Components[k.Components[0]]
-	job := &Job{Skip: c.SkipReason(k), Tentative: c.IsSkipTentative(k)}
+	job := &Job{Skip: c.SkipReason(k), Tentative: c.IsSkipTentative(k), HasDeadline: k.Tick.AlertAfter != 0}
 	if t := c.Term; t != nil && t.Confirmed && t.StoppedAt().IsZero() {
 		job.Running = t.Candidate
 	}

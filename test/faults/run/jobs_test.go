@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -128,4 +129,26 @@ func TestWaitAndNamesakeWithLease(t *testing.T) {
 	a.signal(syscall.SIGTERM)
 	require.Equal(t, 3, b.exit())
 	require.Contains(t, u.run(0, "why shop/beat"), "exited with code 3")
+}
+
+func TestJobThatGetsNoRunPages(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, patient))
+	u.start("run hangs/job --once-per 1s -- sh -c", worker).says("works")
+	for group, tick := range map[string]struct{ command, says string }{
+		"hangs": {"true", "has been running it"}, "missing": {"no-such-program", "no-such-program"},
+	} {
+		for began := time.Now(); u.start("check "+group).exit() != 2; {
+			require.Less(t, time.Since(began), 50*time.Second, group)
+			u.start("run " + group + "/job --once-per 1s --wait 1s -- " + tick.command).exit()
+		}
+		require.Contains(t, u.run(2, "check "+group), tick.says)
+	}
+
+	require.Empty(t, u.run(0, "run lost/job --wait 0 --alert-after 1s -- true"))
+	u.run(1, "run fails/job --wait 0 -- false")
+	u.await("report", "The job fails/job had 1 failed run.")
+	u.run(2, "run lost/job --alert-after 1h -- true")
+	u.run(2, "run lost/job --once-per 1h --alert-after 1h -- true")
+	u.run(0, "verify")
 }

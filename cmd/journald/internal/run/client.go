@@ -13,7 +13,6 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -61,8 +60,9 @@ func (o *runCommand) amend(data journal.Data) {
 	switch d := data.(type) {
 	case *journal.Join:
 		d.StopWithin, d.Job, d.OncePer = policy.Duration(o.stopWithin()), o.isJob, policy.Duration(o.oncePer)
+		d.AlertAfter = policy.Duration(o.alertAfter)
 		if o.oncePer != 0 && o.isFirstAttempt(d) {
-			d.Waited = policy.Duration((bootclock.Now() - o.ticked).Truncate(time.Millisecond))
+			d.Waited = o.waited()
 		}
 	case *journal.Confirm:
 		o.turn.update(func(t *turn) { t.hasConfirmed = true })
@@ -78,6 +78,9 @@ func (o *runCommand) amend(data journal.Data) {
 	}
 	if o.isJob && reason != nil && o.isFirstAttempt(data) {
 		*reason = o.jobReason(*reason)
+		if leave, ok := data.(*journal.Leave); ok {
+			leave.GaveUp = o.failedTick()
+		}
 	}
 }
 
@@ -170,6 +173,7 @@ func (c *managedClient) Follow(ctx context.Context, name string, notify func(cli
 		if s.Joined && s.Incarnation == c.incarnation {
 			c.joinSeen.CompareAndSwap(nil, new(time.Now()))
 			c.markJoined()
+			c.run.checkDeadline(&s)
 			c.followJob(&s)
 		}
 		return notify(s)
@@ -248,6 +252,7 @@ func (c *leaseClient) Follow(ctx context.Context, name string, notify func(clien
 	return c.Client.Follow(ctx, name, func(s client.Standing) error {
 		if s.Incarnation == c.incarnation {
 			c.markJoined()
+			c.run.checkDeadline(&s)
 		} else if s.Incarnation != "" && c.run.holding.Load() != nil {
 			s.Incarnation, s.Joined = c.incarnation, true
 		}

@@ -109,11 +109,27 @@ func (o *runCommand) runCandidate(
 	return nil
 }
 
+// recordBrokenJob tells journald that this host can't start a job, since nobody may read its exit code.
+func (o *runCommand) recordBrokenJob(ctx context.Context) {
+	if !o.isJob || o.lease != "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), o.Timeout)
+	defer cancel()
+	connection, err := new(o.newWill()).connect(ctx, o.logger)
+	if err == nil {
+		err = errors.Join(o.recordTick(ctx, connection), connection.Close())
+	}
+	if err != nil {
+		o.logger.Info("journald was not told why the command is not run", "error", err)
+	}
+}
+
 // recordTick leaves the reason in the journal if a job has given up before it could join.
 // An unfit host also joins for that moment, so that journald misses the run if no other takes it.
 func (o *runCommand) recordTick(ctx context.Context, connection client.Client) error {
 	var isNeeded bool
-	isUnfit := errors.Is(o.cause(), errUnfit)
+	isUnfit := isHostUnfit(o.cause())
 	o.turn.update(func(t *turn) { isNeeded = !t.hasLeft && !t.hasConfirmed && (isUnfit || t.lease != 0) })
 	if !isNeeded {
 		return nil
@@ -212,6 +228,8 @@ func (o *runCommand) newLeaseElection() (election, error) {
 		return nil, fmt.Errorf("--lease %q: %s", o.lease, problems[0])
 	case o.leaseDuration < time.Second || o.leaseDuration > 24*time.Hour || o.leaseDuration%time.Second != 0:
 		return nil, fmt.Errorf("--lease-duration %s is not whole seconds from 1s to 24h", o.leaseDuration)
+	case o.Server == "" && o.alertAfter != 0:
+		return nil, errors.New("--alert-after needs a journald, which raises the alert: set --server")
 	case o.Server == "" && len(o.checks) > 0:
 		return nil, errors.New("--check needs a journald, which compares the candidates: set --server")
 	}

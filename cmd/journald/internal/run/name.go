@@ -108,7 +108,7 @@ func (n *namesake) report(s *client.Standing) {
 // queueBehindJob waits quietly, since the jobs of one pod or token take turns with their name.
 func (n *namesake) queueBehindJob(s *client.Standing) {
 	n.run.turn.update(func(t *turn) {
-		t.holder, t.lease, t.otherJob = "", time.Duration(s.Policy.Lease.Duration), "another job"
+		t.holder, t.lease, t.otherJob = "", time.Duration(s.Policy.Lease.Duration), ""
 		if len(s.Terms) > 0 {
 			t.otherJob = s.Terms[0].Component
 		}

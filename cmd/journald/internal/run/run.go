@@ -50,22 +50,24 @@ type runCommand struct {
 	leaseDuration         time.Duration
 	lockDelay             time.Duration // of a Lease
 	oncePer, wait         time.Duration
+	alertAfter            time.Duration
 	isJob                 bool // the command runs at most once
 	killMode              string
 	stopSignal            syscall.Signal // 0 without the flag
 
-	logger      *slog.Logger
-	end         context.CancelCauseFunc
-	cause       func() error // of the end, or nil
-	turn        turn
-	ticked      time.Duration // the start of this process, by the boot clock
-	redatings   atomic.Int32  // see isMisdated
-	amended     sync.Map      // see isFirstAttempt
-	stopTrace   witness.Stop
-	jobOutcome  atomic.Pointer[errtext.Outcome]
-	holding     atomic.Pointer[holding]
-	predecessor atomic.Pointer[witness.Holding] // in the Lease
-	exit        atomic.Pointer[cli.CommandExit] // of the command with which the run ends
+	logger          *slog.Logger
+	end             context.CancelCauseFunc
+	cause           func() error // of the end, or nil
+	turn            turn
+	ticked          time.Duration // the start of this process, by the boot clock
+	redatings       atomic.Int32  // see isMisdated
+	amended         sync.Map      // see isFirstAttempt
+	deadlineWarning sync.Once
+	stopTrace       witness.Stop
+	jobOutcome      atomic.Pointer[errtext.Outcome]
+	holding         atomic.Pointer[holding]
+	predecessor     atomic.Pointer[witness.Holding] // in the Lease
+	exit            atomic.Pointer[cli.CommandExit] // of the command with which the run ends
 }
 
 // holding is a period in which this process leads.
@@ -125,6 +127,7 @@ func (o *runCommand) addFlags(flags *pflag.FlagSet) {
 	})
 	cli.AddDurationFlag(flags, &o.oncePer, "once-per", 0, "skip the command if some host has started it in this period, such as 1h")
 	cli.AddDurationFlag(flags, &o.wait, "wait", 0, "longest wait for the lock; 0 skips if it is held (default the period, or no limit)")
+	cli.AddDurationFlag(flags, &o.alertAfter, "alert-after", 0, "raise RunFailed if no run of the job succeeds for this long, such as 26h")
 	flags.StringVar(&o.listen, "listen", "", "answer GET /leader and GET / on `ADDRESS`")
 	flags.StringVar(&o.lease, "lease", "", "use the Kubernetes Lease `NAME` as the lock, in place of journald")
 	cli.AddDurationFlag(flags, &o.leaseDuration, "lease-duration", 15*time.Second, "duration of that Lease")
@@ -143,6 +146,10 @@ func (o *runCommand) checkFlags(flags *pflag.FlagSet) error {
 		return fmt.Errorf("--kill-mode %q is neither %s nor %s", o.killMode, killAll, killMixed)
 	case flags.Changed("once-per") && o.oncePer < time.Second:
 		return fmt.Errorf("--once-per %s is less than a second", o.oncePer)
+	case flags.Changed("alert-after") && !o.isJob:
+		return errors.New("--alert-after is for a job, so it needs --once-per or --wait")
+	case flags.Changed("alert-after") && o.alertAfter <= o.oncePer:
+		return fmt.Errorf("--alert-after %s is too short: it must exceed the time between two runs plus the length of one", o.alertAfter)
 	case o.wait < 0:
 		return fmt.Errorf("--wait %s is negative", o.wait)
 	case o.isJob && len(o.command) == 0:
@@ -189,13 +196,6 @@ func (o *runCommand) parse(args []string, dash int) (err error) {
 	if o.group, o.component, err = cli.ParseComponent(args[0]); err != nil {
 		return err
 	}
-	if len(o.command) > 0 { // a standby must not find this out when it is needed
-		if err := job.Check(o.command[0]); errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound) {
-			return &cli.ExitError{Code: exitNotFound, Err: err}
-		} else if err != nil {
-			return &cli.ExitError{Code: exitCannotRun, Err: err}
-		}
-	}
 
 	host, err := os.Hostname()
 	if o.lease != "" || o.Env("KUBERNETES_SERVICE_HOST") != "" {
@@ -203,6 +203,25 @@ func (o *runCommand) parse(args []string, dash int) (err error) {
 	}
 	o.name, o.address = cmp.Or(o.name, o.component+"@"+host), cmp.Or(o.address, host)
 	return err
+}
+
+// errCannotStart ends a run whose command can't be loaded on this host.
+var errCannotStart = errors.New("the command can't start")
+
+// checkCommand is called before the election, since a standby must not find this out when it is needed.
+func (o *runCommand) checkCommand() error {
+	if len(o.command) == 0 {
+		return nil
+	}
+	err := job.Check(o.command[0])
+	if err == nil {
+		return nil
+	}
+	exit := &cli.ExitError{Code: exitCannotRun, Err: fmt.Errorf("%w: %w", errCannotStart, err)}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound) {
+		exit.Code = exitNotFound
+	}
+	return exit
 }
 
 func (o *runCommand) run(ctx context.Context) error {
@@ -213,6 +232,11 @@ func (o *runCommand) run(ctx context.Context) error {
 	defer o.end(nil)
 	o.cause = func() error { return context.Cause(ctx) }
 
+	if err := o.checkCommand(); err != nil {
+		o.end(err)
+		o.recordBrokenJob(ctx)
+		return err
+	}
 	e, err := o.newElection()
 	if err != nil {
 		return cli.UsageError(err)

@@ -10,11 +10,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/lib/bootclock"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // turn is the wait of a job for its run. Giving up and starting exclude each other, since
@@ -39,6 +42,10 @@ var errSkipped = errors.New("skipped")
 
 // errUnfit ends the run of a job on a host that fails a check.
 var errUnfit = errors.New("its host fails a check")
+
+func isHostUnfit(cause error) bool {
+	return errors.Is(cause, errUnfit) || errors.Is(cause, errCannotStart)
+}
 
 func (t *turn) update(change func(*turn)) {
 	t.mu.Lock()
@@ -114,15 +121,39 @@ func (o *runCommand) jobReason(own string) string {
 	cause, why := o.cause(), "its term had ended"
 	if cause != nil {
 		why = strings.TrimPrefix(strings.TrimPrefix(cause.Error(), notRun), errSkipped.Error()+": ")
+		why = strings.TrimPrefix(why, errCannotStart.Error()+": ")
 	}
 	switch {
 	case hasStarted:
-	case hasConfirmed, errors.Is(cause, errUnfit):
+	case hasConfirmed, isHostUnfit(cause):
 		return errtext.Reason(errors.New(journal.NotStarted + ": " + why))
 	case cause != nil:
 		return errtext.Reason(fmt.Errorf("%w: %s", errSkipped, why))
 	}
 	return own
+}
+
+// failedTick returns the tick of a job that has waited in vain or can't start, and otherwise nil.
+func (o *runCommand) failedTick() *journal.Tick {
+	exit, _ := errors.AsType[*cli.ExitError](o.cause())
+	if exit == nil || (exit.Code != cli.ExitTimeout && !errors.Is(exit, errCannotStart)) {
+		return nil
+	}
+	return &journal.Tick{Component: o.component, OncePer: policy.Duration(o.oncePer), Waited: o.waited()}
+}
+
+// waited returns the time since the start of this process.
+func (o *runCommand) waited() policy.Duration {
+	return policy.Duration((bootclock.Now() - o.ticked).Truncate(time.Millisecond))
+}
+
+// checkDeadline warns if journald has ignored --alert-after. The job runs all the same.
+func (o *runCommand) checkDeadline(s *client.Standing) {
+	if o.alertAfter != 0 && s.Job != nil && !s.Job.HasDeadline {
+		o.deadlineWarning.Do(func() {
+			o.logger.Warn("--alert-after has no effect until all instances of journald are upgraded and `journald finish-upgrade` has been run")
+		})
+	}
 }
 
 func (o *runCommand) skip(reason string) { o.giveUp(fmt.Errorf("%w: %s", errSkipped, reason)) }

@@ -1,0 +1,140 @@
+package view
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// A job needs no leader, so RunFailed is its only page. It stands for a run that has failed, for
+// ticks that got none, and for a success that is overdue, and it lasts until a run succeeds.
+
+// failedTicks describes the due ticks that have given up since the last run (rule NoRun).
+type failedTicks struct {
+	First time.Time `json:"first"`
+	// Sequence is that of the leave with which a tick of a further period has given up, and Report has its reason.
+	Sequence uint64 `json:"sequence,omitzero"`
+	Report   string `json:"report,omitzero"`
+}
+
+// jobDeadline is the time by which the next run must have succeeded (rule Deadline).
+type jobDeadline struct {
+	Within policy.Duration `json:"within"`
+	Since  time.Time       `json:"since"` // the last success, or the first tick that has set a deadline
+	Due    time.Time       `json:"due"`
+}
+
+func deadlineFrom(since time.Time, within policy.Duration) jobDeadline {
+	return jobDeadline{Within: within, Since: since, Due: since.Add(time.Duration(within))}
+}
+
+func (j *jobState) hasDeadline() bool { return j != nil && !j.IsService && j.Deadline.Within != 0 }
+
+// noteDeadline takes that of a tick. One without a deadline changes nothing, since it may be a repeat by hand.
+func (f *recordApplier) noteDeadline(c *Component, within policy.Duration) {
+	switch old, fresh := &c.job().Deadline, deadlineFrom(f.view.time, within); {
+	case within == 0:
+	case old.Within == 0:
+		*old = fresh
+	case within > old.Within && !isAlertActive(c.Alerts, alertRunFailed):
+		*old = deadlineFrom(old.Since, within)
+	default: // the first run of a tighter schedule gets its whole time
+		old.Within, old.Due = within, minTime(old.Due, fresh.Due)
+	}
+}
+
+// noteFailedTick also counts a leave that is stale, since a tick can't join while a hanging run has its name.
+func (f *recordApplier) noteFailedTick(d *journal.Leave) {
+	if d.GaveUp == nil || !f.group.has(feature.JobDeadlines) {
+		return
+	}
+	c := f.group.Components[d.GaveUp.Component]
+	if c == nil || c.job() == nil || c.HasEnded() {
+		return
+	}
+	j, t := c.job(), tick{At: f.view.time.Add(-time.Duration(d.GaveUp.Waited)), OncePer: d.GaveUp.OncePer}
+	isRepeat := t.OncePer == 0 && j.Tick.OncePer != 0
+	switch {
+	case isRepeat, !j.isDue(t), j.GaveUp.Sequence != 0:
+		return
+	case j.GaveUp.First.IsZero():
+		j.GaveUp.First = t.At
+	case t.isPeriodAfter(j.GaveUp.First):
+		j.GaveUp.Sequence, j.GaveUp.Report = f.record.Sequence, d.Candidate+" "+truncate(d.Reason)
+	}
+	f.affectedComponents = append(f.affectedComponents, c)
+}
+
+// isPeriodAfter reports whether the tick would get a run of its own after an earlier one. Without a period they must be a minute apart.
+func (t tick) isPeriodAfter(earlier time.Time) bool {
+	if t.OncePer == 0 {
+		return t.At.Sub(earlier) >= 2*maxTickError
+	}
+	return (&jobState{Confirmed: 1, IsByTick: true, Tick: tick{At: earlier}}).isDue(t)
+}
+
+func (j *jobState) noteSuccess(at time.Time) {
+	j.Failed, j.Failure, j.GaveUp = 0, "", failedTicks{}
+	if j.Deadline.Within != 0 {
+		j.Deadline = deadlineFrom(at, j.Deadline.Within)
+	}
+}
+
+func (d *decider) updateRunFailedAlert() {
+	raise := func(cause uint64, what string) {
+		d.raiseAlert(alertRunFailed, cause, func() string { return what + d.adviceForJob() })
+	}
+	const recovery = "a later run has succeeded, or the job is retired"
+	switch c, j := d.component, d.component.job(); {
+	case !c.IsJob():
+		d.clearAlert(alertRunFailed, recovery, 0)
+	case j.Failed != 0:
+		raise(j.Failed, j.Failure)
+	case j.Missed != nil && c.Term == nil && d.deadlinePassed(j.Missed.At.Add(2*maxTickError)): // until then another host may tick
+		raise(j.Missed.Sequence, j.Missed.Report)
+	case j.GaveUp.Sequence != 0:
+		raise(j.GaveUp.Sequence, "no tick has had a run since "+formatTime(j.GaveUp.First)+" ("+j.GaveUp.Report+")")
+	case j.hasDeadline() && d.deadlinePassed(j.Deadline.Due):
+		if d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) { // ticks may have waited for journald
+			raise(0, "no run has succeeded since "+formatTime(j.Deadline.Since)+", although one is due within "+j.Deadline.Within.String())
+		}
+	case j.Missed == nil:
+		d.clearAlert(alertRunFailed, recovery, 0)
+	}
+}
+
+// adviceForJob returns the end of the alert's reason: what keeps the job from running, and the next command.
+func (d *decider) adviceForJob() string {
+	g, c, j := d.group, d.component, d.component.job()
+	subject := g.Name + "/" + c.Name
+	switch excluded := g.excludedHostOf(c); {
+	case !g.has(feature.JobDeadlines):
+		return ""
+	case j.Failed != 0:
+		return "; `journald history " + subject + "` shows its runs"
+	case c.Term != nil && c.Term.Confirmed && c.Term.Stopped == 0:
+		return "; " + c.Term.Candidate + " has been running it since " + formatTime(c.Term.Since) +
+			", so stop that process if it hangs; `journald history " + subject + "` shows how long other runs took"
+	case g.Paused:
+		return "; its group is paused, which `journald resume " + g.Name + " --reason TEXT` ends"
+	case excluded != "" && j.Missed == nil:
+		return "; " + excluded + " is excluded, which `journald include " + g.Name + " " + excluded + " --reason TEXT` ends"
+	case j.Missed != nil, !j.GaveUp.First.IsZero():
+		return "; `journald get events " + g.Name + "` has the reason of each host"
+	}
+	return "; check the scheduler on its hosts, or run `journald forget " + subject + "` if the job is retired"
+}
+
+// excludedHostOf returns an excluded candidate whose last tick was for the job, or "".
+func (g *Group) excludedHostOf(c *Component) string {
+	for _, name := range slices.Sorted(maps.Keys(g.Candidates)) {
+		if k := g.Candidates[name]; k.Excluded && slices.Contains(k.Components, c.Name) {
+			return name
+		}
+	}
+	return ""
+}
