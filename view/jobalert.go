@@ -126,7 +126,7 @@ func (d *decider) adviceForJob() string {
 	case j.Missed != nil, !j.GaveUp.First.IsZero():
 		return "; `journald get events " + g.Name + "` has the reason of each host"
 	}
-	return "; check the scheduler on its hosts, or run `journald forget " + subject + "` if the job is retired"
+	return "; check the scheduler on its hosts, or run `journald forget " + subject + " --reason TEXT` if the job is retired"
 }
 
 // excludedHostOf returns an excluded candidate whose last tick was for the job, or "".

@@ -130,10 +130,10 @@ func TestPages(t *testing.T) {
 
 func TestPageNamesTheCauseAndTheCommand(t *testing.T) {
 	for lines, want := range map[string]string{
-		aReports + aStops:                    "nobody has taken over from a; see `journald why g/web`, or run `journald forget g/web --reason ...`",
-		aIsElected + "exclude b; leave a; ":  "bars b until `journald include g b --reason ...`",
-		aIsElected + "pause; leave a; ":      "paused until `journald resume g --reason ...`",
-		aLeads + "exclude b; health a fail;": "bars b until `journald include g b --reason ...`",
+		aReports + aStops:                    "nobody has taken over from a; see `journald why g/web`, or run `journald forget g/web --reason TEXT`",
+		aIsElected + "exclude b; leave a; ":  "bars b until `journald include g b --reason TEXT`",
+		aIsElected + "pause; leave a; ":      "paused until `journald resume g --reason TEXT`",
+		aLeads + "exclude b; health a fail;": "bars b until `journald include g b --reason TEXT`",
 		aIsSeen + "revoke by=observer/o; ":   "the observer's exclude",
 	} {
 		require.Contains(t, playScript(t, lines+"decide; wait 30s; decide").web().Alerts[0].Reason, want)

@@ -15,7 +15,7 @@ func (d *decider) subject() string { return d.group.Name + "/" + d.component.Nam
 
 // nextSteps is for a page whose cause lies outside journald.
 func (d *decider) nextSteps() string {
-	text := fmt.Sprintf("see `journald why %[1]s`, or run `journald forget %[1]s --reason ...` if it is retired", d.subject())
+	text := fmt.Sprintf("see `journald why %[1]s`, or run `journald forget %[1]s --reason TEXT` if it is retired", d.subject())
 	if d.component.FromObserver() {
 		text += ", or add it to the observer's exclude if it is no election"
 	}
@@ -26,7 +26,7 @@ func (d *decider) nextSteps() string {
 func (d *decider) orderInTheWay() string {
 	g := d.group
 	if g.Paused && (g.Policy.Election == policy.Managed || g.isLed(d.component)) {
-		return "the group is paused until `journald resume " + g.Name + " --reason ...`"
+		return "the group is paused until `journald resume " + g.Name + " --reason TEXT`"
 	}
 	var excluded []string
 	for _, k := range g.candidatesFor(d.component) {
@@ -39,7 +39,7 @@ func (d *decider) orderInTheWay() string {
 		return ""
 	}
 	slices.Sort(excluded)
-	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason ...`", listNames(excluded), g.Name, excluded[0])
+	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason TEXT`", listNames(excluded), g.Name, excluded[0])
 }
 
 // whyNobodyLeads completes the reason of the page NoLeader.

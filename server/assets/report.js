@@ -18,6 +18,7 @@ import { sentence } from "./words.js";
  * @property {number} longestOutageSeconds
  * @property {string} [longestOutageSince]
  * @property {number} unobservedSeconds
+ * @property {number} unhealthySeconds
  * @property {number} unmeasured
  * @property {number} failovers
  * @property {number} [failedRuns]
@@ -29,7 +30,7 @@ import { sentence } from "./words.js";
 /** @typedef {{from: string, to: string, requestedFrom?: string, indexing?: boolean, journalBegan?: string, components: Figures[]}} Report */
 
 const presets = [["-1d", "Last day"], ["-1w", "Last week"], ["-30d", "Last 30 days"]];
-const columns = ["Component", "Availability", "Downtime", "Longest outage", "Unobserved", "Failovers", "Handovers", "Unclear", "Causes"];
+const columns = ["Component", "Availability", "Downtime", "Longest outage", "Unobserved", "Unhealthy", "Failovers", "Handovers", "Unclear", "Causes"];
 const shownRows = 200;
 
 export class ReportView {
@@ -130,5 +131,5 @@ function row(c, { from, to }) {
     c.availability === undefined ? "not known" : c.availability.toFixed(3) + " %",
     c.unmeasured ? (c.downtimeSeconds ? lengthText(c.downtimeSeconds) + " or more" : "not known") : lengthText(c.downtimeSeconds),
     since ? h("a", { href: link({ group, component, at: middle }), title: "since " + timeText(since) }, lengthText(c.longestOutageSeconds)) : "none",
-    lengthText(c.unobservedSeconds), failoversText(c), c.handovers, c.unclear, name(causesText(c) || "–")];
+    lengthText(c.unobservedSeconds), lengthText(c.unhealthySeconds), failoversText(c), c.handovers, c.unclear, name(causesText(c) || "–")];
 }

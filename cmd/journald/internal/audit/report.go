@@ -196,8 +196,8 @@ func reportColumns() []cli.Column[api.ComponentReport] {
 		{Header: "FAILOVERS", Cell: func(c *figures) string { return strconv.Itoa(c.Failovers) }},
 		{Header: "HANDOVERS", Cell: func(c *figures) string { return strconv.Itoa(c.Handovers) }},
 		{Header: "UNCLEAR", Cell: func(c *figures) string { return strconv.Itoa(c.Unclear) }},
-		{Header: "UNHEALTHY", Cell: func(c *figures) string { return formatSeconds(c.Unhealthy) }},
 		{Header: "CAUSES", Cell: func(c *figures) string { return cli.OrDash(c.CausesText()) }},
+		{Header: "UNHEALTHY", Cell: func(c *figures) string { return formatSeconds(c.Unhealthy) }},
 	}
 }
 
