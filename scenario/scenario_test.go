@@ -211,7 +211,7 @@ steps:
   - confirm: {component: web, session: s2, address: "http://b"}
   - health:  {candidate: a, status: pass}
   - advance: 61s`+fail("b")+`
-  - expect:  {view: {web: {yield: none}}, decisions: [{hold: {session: s2}}, {alert: {name: YieldBlocked}}]}
+  - expect:  {view: {web: {yield: none}}, decisions: [{hold: {session: s2}}]}
   - health:  {candidate: b, status: pass}
   - health:  {candidate: b, status: fail}
   - revoke:  {component: web, session: s2, reason: lost}

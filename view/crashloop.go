@@ -54,6 +54,9 @@ func (g *Group) isShort(c *Component, stopped time.Time) bool {
 // countShortTerm adds the open term to the component's series. A long one begins a new series.
 func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report string, isOrderly bool) {
 	g, h, t := f.group, c.mutableHandover(), c.Term
+	if t.Began == 0 && report == "" {
+		return // the gap before it has simply gone on
+	}
 	isShort := g.isShort(c, stopped)
 	if h.Failures == nil || !isShort || c.IsJob() || c.need().IsFinished || (c.lossPage() == nil && g.wasBlindSince(c, h.Failures.Last)) {
 		h.Failures = &failureSeries{Since: stopped}

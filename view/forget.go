@@ -235,9 +235,7 @@ func (f *recordApplier) dropCandidate(k *Candidate) {
 	f.queueComponentsOfCandidate(k)
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)
-		for _, name := range k.Components {
-			f.noteContention(f.group.Components[name])
-		}
+		f.noteDeserted(k.Components)
 	}
 	delete(f.group.Candidates, k.Name)
 }

@@ -234,6 +234,7 @@ func (f *recordApplier) applyJoin(d *journal.Join) judgement {
 	reportedHealth := k.reportsHealth()
 	if k.Joined != 0 {
 		f.group.removeCandidate(k)
+		defer f.noteDeserted(k.Components)
 	}
 
 	if k.Incarnation != d.Incarnation {
@@ -355,6 +356,7 @@ func (f *recordApplier) applyLeave(d *journal.Leave) judgement {
 	f.releaseTerms(k)
 	f.stopTermsAtLeave(k, d.Reason)
 	f.noteLeave(k, d.Reason)
+	f.noteDeserted(k.Components)
 	f.endRefusedElections(k)
 	f.deferBalance(d)
 
@@ -370,7 +372,6 @@ func (f *recordApplier) noteLeave(k *Candidate, reason string) {
 		if last := c.LastEndedTerm(); last != nil && last.Candidate == k.Name {
 			f.noteOvertakenStop(c, last)
 		}
-		f.noteContention(c)
 		f.noteGoodbye(c, reason)
 	}
 }

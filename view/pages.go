@@ -14,7 +14,14 @@ import (
 // isPageDue reports whether the delay of the rule has passed since the last proof of work. journald's own
 // absence does not reset that clock, but everybody gets leaderlessAfter to be heard after its return.
 func (d *decider) isPageDue(lastProof time.Time) bool {
-	return d.hasLasted(lastProof) && d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter)))
+	return d.hasLasted(lastProof) && d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) &&
+		(d.component == nil || !d.wouldEndAtOnce())
+}
+
+// wouldEndAtOnce keeps a page from being raised and cleared in turns. The end of one for a lapse changes the state.
+func (d *decider) wouldEndAtOnce() bool {
+	t := d.component.Term
+	return d.isGivenUp() || (d.hasRecovered(0) && (t == nil || !t.HasLapsed()))
 }
 
 // lossPage returns the oldest open page for the lack of a leader, or nil.
@@ -59,8 +66,8 @@ func (d *decider) hasRecovered(raised uint64) bool {
 	switch {
 	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent():
 		return false
-	case t == nil, !g.isLed(c) && g.hasObservedLeader(c):
-		return g.hasObservedLeader(c)
+	case t == nil, !g.isLed(c) && !t.HasLapsed() && g.hasObservedLeader(c):
+		return g.hasObservedLeader(c) && !c.handoverState().Illness.lasts()
 	case !d.leaseExpiredSince().IsZero(), (t.ConfirmedBy < raised || t.HasLapsed()) && !d.isLeaseRenewed():
 		return false
 	case t.HasLapsed(): // it has renewed its lease after all, which only the end of the page records

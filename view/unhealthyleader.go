@@ -31,7 +31,7 @@ func (c *Component) UnhealthyPeriods() (failing, looping Period) {
 // followLeaderHealth updates the illness of a component after a record.
 func (g *Group) followLeaderHealth(c *Component, now time.Time) {
 	var k *Candidate
-	if g.isLed(c) {
+	if g.isLed(c) || (g.awaitsConfirm(c) && c.Term.Stopped == 0 && !c.HasEnded() && g.hasObservedLeader(c)) {
 		k = g.Candidates[c.Term.Candidate]
 	}
 	i := c.handoverState().Illness

@@ -494,7 +494,7 @@ func (f *recordApplier) refreshComponent(c *Component) {
 		c.Handover.Dropped = f.group.droppedTransfer(c, f.view.time)
 		c.Handover.Transfer = nil
 	}
-	if f.group.has(feature.Availability) && slices.ContainsFunc(c.candidates, (*Candidate).isUnfitMember) {
+	if f.group.has(feature.WantedLeaders) && slices.ContainsFunc(c.candidates, (*Candidate).isUnfitMember) {
 		f.view.queue.add(f.group, nil) // the group's warnings about it depend on who leads
 	}
 	if !c.inWorkQueue {

@@ -141,6 +141,15 @@ func (f *recordApplier) noteContention(c *Component) {
 	}
 }
 
+// noteDeserted is called with the components that a candidate had joined for, once it may have given them up.
+func (f *recordApplier) noteDeserted(components []string) {
+	for _, name := range components {
+		if c := f.group.Components[name]; c != nil && !c.HasCandidates() {
+			f.noteContention(c)
+		}
+	}
+}
+
 // followDemand begins or ends the downtime of a component after a record, and ends the election of a removed one.
 func (f *recordApplier) followDemand(c *Component) {
 	g := f.group

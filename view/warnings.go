@@ -48,6 +48,9 @@ func (d *decider) updateStandbyUnfitAlert() {
 		if !k.isUnfitMember() {
 			continue
 		}
+		if !d.group.has(feature.WantedLeaders) {
+			d.reevaluateAt(d.now.Add(d.delay)) // under these rules a change of leaders does not wake those of the group
+		}
 		if fault := d.standbyFault(k); fault != "" && !k.Excluded {
 			faults, names = append(faults, fault), append(names, k.Name)
 		}

@@ -12,5 +12,8 @@ steps:
   - grant: {component: web, candidate: a, session: S2}
   - advance: 2s
   - revoke: {component: web, session: S2, reason: failed}
+  - grant: {component: web, candidate: a, session: L3, observed: 0s}
+  - grant: {component: web, candidate: a, session: S3}
+  - revoke: {component: web, session: S3, reason: failed}
   - advance: 8s
   - expect: {alerts: [NoLeader]}

@@ -1,7 +1,7 @@
 name: unobserved-time-is-no-time-without-a-leader  # rule Interruption
 source: [journald]
-about: A lock is free before and after an interruption. It may have had a holder in between, so NoLeader counts from the end
-  of the interruption.
+about: A lock is free before and after an interruption. The page for the blind observer lasts until the service has had
+  its time to return, and NoLeader takes over.
 steps:
   - grant:   {component: scheduler, candidate: a, session: S1, observed: 0s}
   - confirm: {component: scheduler, session: S1, address: a}
@@ -11,6 +11,6 @@ steps:
   - advance: 10m
   - watch:   {observer: kubernetes, since: 10m5s, until: 0s}
   - advance: 20s
-  - expect:  {alerts: []}
+  - expect:  {alerts: [LeaderUnknown]}
   - advance: 20s
   - expect:  {alerts: [NoLeader]}

@@ -1,5 +1,5 @@
 name: a-silent-leader-leaves
-about: The holder's agent went silent, and then the holder left the group.
+about: The holder's agent went silent, and then the holder left the group. That is no recovery.
 policy: {election: external}
 # rule LeaderSilent
 steps:
@@ -11,4 +11,4 @@ steps:
   - advance: 2m
   - expect:  {alerts: [LeaderSilent]}
   - leave:   {candidate: k1}
-  - expect:  {alerts: []}
+  - expect:  {alerts: [LeaderSilent]}

@@ -18,6 +18,7 @@ steps:
       view:    {sequencer: {candidate: op-1, yield: none}}
       without: [yield, hold, alert]
   - health:  {candidate: op-1, status: fail, reason: too few peers}
+  - advance: 30s
   - expect:
       view:      {sequencer: {candidate: op-1, yield: none}}
       alerts:    [YieldBlocked]

@@ -25,6 +25,7 @@ steps:
   - health:  {candidate: es-1, status: fail, reason: disk full}
   - health:  {candidate: es-1, status: fail, reason: disk full}
   - health:  {candidate: es-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {master: {candidate: es-1, yield: none}}
       alerts:  [YieldBlocked]
@@ -33,4 +34,4 @@ steps:
   - health:  {candidate: es-1, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:   {master: {candidate: es-1, session: S1, yield: {to: es-2}}}
-      alerts: []
+      alerts: [YieldBlocked]

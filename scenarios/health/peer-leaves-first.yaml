@@ -16,6 +16,7 @@ steps:
       alerts:  []
       without: [yield, hold, alert]
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:      {overlord: {phase: confirmed, candidate: m-1, session: S1, yield: none}}
       target:    {cm: {overlord: {session: S1}}}

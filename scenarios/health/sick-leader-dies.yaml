@@ -13,6 +13,6 @@ steps:
   - expect:  {alerts: [LeaderSilent, YieldBlocked], without: [clear]}
   - join:    {candidate: a, incarnation: "2"}
   - advance: 1m
-  - expect:  {alerts: [YieldBlocked]}
+  - expect:  {alerts: [LeaderSilent, YieldBlocked]}
   - health:  {candidate: a, incarnation: "2", status: pass}
   - expect:  {alerts: []}

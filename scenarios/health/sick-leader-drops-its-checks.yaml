@@ -8,6 +8,7 @@ steps:
   - health:  {candidate: a, status: fail}
   - health:  {candidate: a, status: fail}
   - health:  {candidate: a, status: fail}
+  - advance: 30s
   - join:    {candidate: a, incarnation: "2"}
   - advance: 89s
   - expect:  {alerts: [YieldBlocked]}

@@ -14,6 +14,7 @@ steps:
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {candidate: m-1, yield: none}}
       alerts:  [StandbyUnfit, YieldBlocked]
@@ -22,4 +23,4 @@ steps:
   - health:  {candidate: m-2, status: pass}
   - expect:
       view:   {overlord: {candidate: m-1, session: S1, yield: {to: m-2}}}
-      alerts: []
+      alerts: [YieldBlocked]

@@ -25,6 +25,7 @@ steps:
   - health:  {candidate: m-1, check: store, status: fail, reason: no answer}
   - health:  {candidate: m-1, check: disk, status: pass}
   - health:  {candidate: m-2, check: disk, status: pass}
+  - advance: 30s
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, yield: none}}
       alerts:  [YieldBlocked]
@@ -33,4 +34,4 @@ steps:
   - health:  {candidate: m-1, check: store, status: fail, reason: no answer} # rule SharedFault
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S1, yield: {to: m-2}}}
-      alerts:  []
+      alerts:  [YieldBlocked]

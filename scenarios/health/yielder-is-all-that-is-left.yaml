@@ -26,6 +26,7 @@ steps:
   - grant:   {component: overlord, candidate: m-1, session: S3}
   - confirm: {component: overlord, session: S3, address: "http://m-1:8290"}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S3, yield: none}}
       target:  {cm: {overlord: {session: S3, address: "http://m-1:8290"}}}

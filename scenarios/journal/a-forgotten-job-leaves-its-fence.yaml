@@ -9,9 +9,9 @@ steps:
   - revoke:   {component: job, session: S2, reason: shutdown}
   - advance:  8m
   - expect:   {without: [forget]}  # the target still shows it
-  - withdraw: {component: job, session: S2, reason: finished}
+  - withdraw: {component: job, session: S2, reason: finished, ends: true}
   - advance:  7m
-  - expect:   {decisions: [{clear: {name: NoSuccessor}}, {forget: {}}]}
+  - expect:   {decisions: [{clear: {name: NoLeader}}, {forget: {}}]}
   - write:    {target: cm, component: rest}
   - advance:  5s
   - expect:   {target: {cm: {rest: {address: "a:1"}}}}

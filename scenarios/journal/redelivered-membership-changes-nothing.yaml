@@ -24,6 +24,7 @@ steps:
   - health:    {candidate: m-1, status: fail, reason: disk full}
   - health:    {candidate: m-1, status: fail, reason: disk full}
   - health:    {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {candidate: m-1, yield: none}}
       alerts:  [YieldBlocked]
@@ -37,4 +38,4 @@ steps:
   - resume:    {}
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, yield: {to: m-2}}}
-      alerts:  []
+      alerts:  [YieldBlocked]

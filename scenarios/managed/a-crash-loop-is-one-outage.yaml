@@ -11,13 +11,16 @@ steps:
   - confirm: {component: web, session: S2, address: "http://web"}
   - advance: 2s
   - leave: {candidate: a, incarnation: 2, reason: "failed: exit code 3"}
+  - join: {candidate: a, incarnation: 3, components: [web]}
+  - confirm: {component: web, session: S3, address: "http://web"}
+  - leave: {candidate: a, incarnation: 3, reason: "failed: exit code 3"}
   - advance: 7s
   - expect: {alerts: [CandidateFailing]}
   - advance: 1s
   - expect: {alerts: [CandidateFailing, NoLeader]}
-  - join: {candidate: a, incarnation: 3, components: [web]}
-  - confirm: {component: web, session: S3, address: "http://web"}
-  - advance: 9s
+  - join: {candidate: a, incarnation: 4, components: [web]}
+  - confirm: {component: web, session: S4, address: "http://web"}
+  - advance: 59s
   - expect: {alerts: [CandidateFailing, NoLeader]}
   - advance: 1s
-  - expect: {alerts: [CandidateFailing]}
+  - expect: {alerts: []}

@@ -23,6 +23,7 @@ steps:
   - health:  {candidate: node-2, status: fail, reason: disk full}
   - health:  {candidate: node-2, status: fail, reason: disk full}
   - health:  {candidate: node-2, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {primary: {phase: confirmed, candidate: node-2, yield: none}}
       alerts:  [StandbyUnfit, YieldBlocked]
@@ -31,7 +32,7 @@ steps:
   - health:  {candidate: node-2, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:   {primary: {candidate: node-2, yield: {to: node-1}}}
-      alerts: []
+      alerts: [YieldBlocked]
   - release: {component: primary, session: S2, reason: yielded}
   - confirm: {component: primary, session: S3, address: "node-1:5432"}
   - expect:

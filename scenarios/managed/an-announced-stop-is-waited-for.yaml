@@ -11,7 +11,7 @@ steps:
   - health: {candidate: a, status: fail}
   - health: {candidate: a, status: fail}
   - advance: 2m
-  - expect: {alerts: []}
+  - expect: {alerts: [LeaderUnhealthy]}
   - expect: {view: {web: {candidate: a}}}
   - advance: 16s
   - expect: {view: {web: {candidate: b}}}

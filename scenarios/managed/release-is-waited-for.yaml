@@ -22,7 +22,7 @@ steps:
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, yield: {to: m-2}}}
       target:  {cm: {overlord: {address: "http://m-1:8290"}}}
-      alerts:  []
+      alerts:  [LeaderUnhealthy]
       without: [yield, hold, revoke, grant]
   - advance: 10s
   - expect:

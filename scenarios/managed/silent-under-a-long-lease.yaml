@@ -8,4 +8,4 @@ steps:
   - advance: 90s
   - expect:  {alerts: [LeaderSilent], without: [revoke]}
   - advance: 9m
-  - expect:  {alerts: [NoLeader]}
+  - expect:  {alerts: [LeaderSilent, NoLeader]}

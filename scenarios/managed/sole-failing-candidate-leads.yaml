@@ -1,6 +1,6 @@
 name: sole-failing-candidate-leads
 source: ["apache/druid#20838"]
-about: Elections begin when the only candidate there is fails its checks. It leads nevertheless, with alerts, and they end when it passes.
+about: Elections begin when the only candidate there is fails its checks. It leads nevertheless, with a page that ends when it passes.
 policy: {election: managed}
 steps:
   - pause:   {}
@@ -14,10 +14,11 @@ steps:
   - resume:  {}
   - confirm: {component: overlord, session: S1, candidate: m-1, address: "http://m-1:8290"}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, yield: none}}
       target:  {cm: {overlord: {address: "http://m-1:8290"}}}
-      alerts:  [SoleUnhealthy, YieldBlocked]
+      alerts:  [SoleUnhealthy]
       without: [yield, revoke]
   - health:  {candidate: m-1, status: pass}
   - expect:

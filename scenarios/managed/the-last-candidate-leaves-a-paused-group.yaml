@@ -1,6 +1,6 @@
 name: the-last-candidate-leaves-a-paused-group
 about: The only candidate of a paused group misses its lease, and leaves before an alert is due. Its term stays
-  open, but nobody waits for a leader any more.
+  open, and a leader is still wanted.
 policy: {election: managed}
 steps:
   - join:    {candidate: node-a, components: [web]}
@@ -11,4 +11,4 @@ steps:
   - leave:   {candidate: node-a}
   - advance: 1m
   - expect:
-      alerts: [NoSuccessor]
+      alerts: [NoLeader]

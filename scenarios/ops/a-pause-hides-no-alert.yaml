@@ -12,6 +12,7 @@ steps:
   - health:  {candidate: node-1, status: fail, reason: disk full}
   - health:  {candidate: node-1, status: fail, reason: disk full}
   - health:  {candidate: node-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:  {alerts: [YieldBlocked]}
   - join:    {candidate: node-2}
   - health:  {candidate: node-2, status: pass}
@@ -21,4 +22,4 @@ steps:
   - resume:  {reason: maintenance is over}
   - expect:
       view:   {primary: {yield: {to: node-2}}}
-      alerts: []
+      alerts: [YieldBlocked]

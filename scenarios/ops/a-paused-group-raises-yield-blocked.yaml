@@ -1,5 +1,5 @@
 name: a-paused-group-raises-yield-blocked
-about: The rate of yields is reached and the leader fails, but its term began with a failed last run. In a paused group there is no alert.
+about: The rate of yields is reached and the leader fails, but its term began with a failed last run. It pages in a paused group too.
 policy: {election: external, health: {failureThreshold: 1, maxYields: 1}}
 # rule YieldBlocked
 steps:
@@ -11,4 +11,6 @@ steps:
   - expect: {view: {a: {yield: {to: k2}}}}
   - pause:  {}
   - grant:  {component: a, candidate: k1, session: S2}
+  - confirm: {component: a, session: S2, address: "k1:1"}
+  - advance: 30s
   - expect: {view: {a: {yield: none}}, alerts: [YieldBlocked]}

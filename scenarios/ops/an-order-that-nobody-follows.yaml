@@ -20,7 +20,7 @@ steps:
   - transfer: {component: overlord, to: c}
   - expect:  {verdict: invalid}
   - advance: 80s
-  - expect:  {alerts: [YieldIgnored], view: {overlord: {yield: {to: b}}}}
+  - expect:  {alerts: [LeaderUnhealthy, YieldIgnored], view: {overlord: {yield: {to: b}}}}
   - transfer: {component: overlord, to: c}
   - expect:
       verdict:   applied
@@ -29,7 +29,7 @@ steps:
   - transfer: {component: overlord, to: b}
   - expect:  {verdict: invalid}
   - advance: 80s
-  - expect:  {alerts: [YieldIgnored]}
+  - expect:  {alerts: [LeaderUnhealthy, YieldIgnored]}
   - transfer: {component: overlord, to: b}
   - expect:
       view:      {overlord: {yield: {to: b}}}
@@ -40,4 +40,4 @@ steps:
   - health:  {candidate: c, status: fail, reason: disk full}
   - health:  {candidate: c, status: fail, reason: disk full}
   - health:  {candidate: c, status: fail, reason: disk full}
-  - expect:  {decisions: [{alert: {name: StandbyUnfit}}, {yield: {session: S2, to: b}}], alerts: [StandbyUnfit]}
+  - expect:  {decisions: [{alert: {name: StandbyUnfit}}, {clear: {name: LeaderUnhealthy}}, {yield: {session: S2, to: b}}], alerts: [StandbyUnfit]}

@@ -23,5 +23,5 @@ steps:
   - expect:
       view:    {history: {phase: confirmed, candidate: h-1, session: S1, yield: {to: h-2}}}
       target:  {cm: {history: {session: S1}}}
-      alerts:  []
+      alerts:  [YieldBlocked]
       without: [hold, revoke, alert]

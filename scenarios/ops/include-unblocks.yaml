@@ -14,6 +14,7 @@ steps:
   - health:  {candidate: h-1, status: fail, reason: shards can't be served}
   - health:  {candidate: h-1, status: fail, reason: shards can't be served}
   - health:  {candidate: h-1, status: fail, reason: shards can't be served}
+  - advance: 30s
   - expect:
       view:    {history: {phase: confirmed, candidate: h-1, session: S1, yield: none}}
       target:  {cm: {history: {session: S1}}}
@@ -28,4 +29,4 @@ steps:
   - expect:
       verdict: applied
       view:    {history: {phase: confirmed, candidate: h-1, session: S1, yield: {to: h-2}}}
-      alerts:  []
+      alerts:  [YieldBlocked]

@@ -14,6 +14,7 @@ steps:
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {candidate: m-1, yield: none}}
       alerts:  [YieldBlocked]
@@ -22,7 +23,7 @@ steps:
   - health:  {candidate: m-3, status: pass}
   - expect:
       view:   {overlord: {candidate: m-1, session: S1, yield: {to: m-3}}}
-      alerts: []
+      alerts: [YieldBlocked]
   - revoke:  {component: overlord, session: S1, reason: yielded}
   - grant:   {component: overlord, candidate: m-3, session: S3}
   - confirm: {component: overlord, session: S3, address: "http://m-3:8290"}

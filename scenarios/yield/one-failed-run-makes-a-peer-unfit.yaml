@@ -17,6 +17,7 @@ steps:
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, yield: none}}
       alerts:  [YieldBlocked]
@@ -25,4 +26,4 @@ steps:
   - health:  {candidate: m-1, status: fail, reason: disk full} # rule SharedFault
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S1, yield: {to: m-3}}}
-      alerts:  []
+      alerts:  [YieldBlocked]

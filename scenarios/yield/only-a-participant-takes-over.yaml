@@ -32,4 +32,4 @@ steps:
       participants: ["http://b:8090", "http://a:8090"]
       revision: new
   - expect:
-      decisions: [{yield: {session: S1, to: "http://a:8090"}}, {clear: {name: YieldBlocked}}]
+      decisions: [{yield: {session: S1, to: "http://a:8090"}}]

@@ -24,6 +24,7 @@ steps:
   - grant:   {component: overlord, candidate: m-1, session: S2}
   - confirm: {component: overlord, session: S2, address: "http://m-1:8290"}
   - health:  {candidate: m-1, status: fail, reason: disk full}
+  - advance: 30s
   - expect:
       view:    {overlord: {phase: confirmed, candidate: m-1, session: S2, yield: none}}
       target:  {cm: {overlord: {session: S2}}}

@@ -33,4 +33,4 @@ steps:
   - expect:
       view:   {controller: {phase: confirmed, candidate: ctl-2, session: S2, yield: none}}
       target: {cm: {controller: {session: S2, address: "ctl-2:9000"}}}
-      alerts: []
+      alerts: [StandbyUnfit]

@@ -19,6 +19,8 @@ type candidate struct {
 	incarnation          string
 	joinSequence         uint64 // sequence of its join, or 0 if it is not a member
 	lastJoinSequence     uint64 // a member may join again
+	joinedAt             time.Time
+	leaveSequence        uint64
 	hasLeft              bool
 	components           []string
 	priority             int
@@ -122,10 +124,10 @@ func (m *Model) join(d *journal.Join) string {
 		return "stale"
 	}
 	for _, name := range d.Components {
-		m.component(name).hasEnded = false
-		if c := m.component(name); c.loss.isOrderly && !c.loss.isWanted && !m.hasCandidate(c) {
-			c.loss.neededSince = m.now
-		}
+		m.component(name).hasEnded, m.component(name).isContended = false, true
+	}
+	if k.joinSequence == 0 || (k.absence.Departed && k.absence.silence.sequence > k.lastReportSequence) {
+		k.joinedAt = m.now
 	}
 	switch {
 	case k.incarnation != d.Incarnation:
@@ -195,7 +197,7 @@ func (m *Model) leave(d *journal.Leave) string {
 	}
 
 	k.joinSequence = 0
-	k.hasLeft = true
+	k.hasLeft, k.leaveSequence = true, m.sequence
 	if !journal.IsFailure(d.Reason) && m.policy.Balance == policy.Even {
 		m.lastLeaveAt = m.now
 	}
@@ -210,9 +212,6 @@ func (m *Model) leave(d *journal.Leave) string {
 			t.released = t.released || m.isManaged()
 			m.noteStop(c, d.Reason)
 			c.loss.isOrderly = !c.loss.isLapse && !c.loss.isFailure && !c.loss.isLost
-		}
-		if c.loss.isOrderly && journal.IsFailure(d.Reason) && slices.Contains(k.components, c.name) {
-			c.loss.isWanted = true // the failure of a possible successor is no goodbye
 		}
 	}
 	return "applied"

@@ -170,12 +170,10 @@ func (m *Model) aliveCandidates(all []*candidate) []*candidate {
 }
 
 // alertDecisions works out which alerts should be active, and returns the
-// decisions that make it so. With the alert YieldBlocked comes the decision to
-// keep the unhealthy leader.
+// decisions that make it so. It adds the decision to keep an unhealthy leader.
 func (m *Model) alertDecisions(c *component) (due []string) {
 	isRecent := func(t *term) bool { return !m.hasTimedOut(t.endedAt, m.policy.Health.Window) }
 	want := map[string]bool{
-		"NoLeader":         m.needsNoLeaderAlert(c),
 		"OrderDropped":     m.needsOrderDroppedAlert(c),
 		"LeaderFlapping":   m.countInHealthWindow(c.termStarts) > m.policy.Flapping,
 		"OverlappingTerms": slices.ContainsFunc(c.overlappingTerms, isRecent),
@@ -183,11 +181,9 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 		// These alerts require an open term, and must be cleared if there is
 		// none.
 		"GrantedUnconfirmed": false,
-		"YieldBlocked":       false,
 		"YieldIgnored":       false,
-		"SoleUnhealthy":      false,
-		"LeaderSilent":       false,
 	}
+	m.wantPages(c, want)
 	t := c.term
 	if t == nil {
 		return alertChanges(c.alerts, want)
@@ -196,26 +192,14 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 	holder := m.candidate(t.Candidate)
 	_, canYield := m.yieldDue(c)
 	awaitsRun := len(m.aliveCandidates(m.successors(c, nil))) > 0 && len(m.healthierSuccessors(c)) == 0
-	isLimited := c.alerts["YieldBlocked"] != 0 && m.isRateLimited(c)
-	canYield = canYield || (awaitsRun && !isLimited)
+	canYield = canYield || awaitsRun
 	shouldYield := m.isFailing(holder) && t.yield == nil && !t.forcedByOperator
 	if shouldYield && !canYield && !t.yieldBlocked {
 		due = append(due, "hold "+t.session)
 	}
 
-	// Once a yield becomes possible, an active YieldBlocked alert stays until
-	// that yield is recorded. In a paused group it won't be, so the alert ends
-	// at once.
-	awaitsYield := c.alerts["YieldBlocked"] != 0 && !m.paused
-	want["YieldBlocked"] = shouldYield && (!canYield || awaitsYield)
-	if c.alerts["YieldBlocked"] != 0 && t.yieldBlocked && t.yield == nil && holder.health == "" && !m.isFailing(holder) {
-		mayHaveChecks := len(holder.checks) > 0 || !m.hasElapsed(holder.startedAt, m.policy.Health.StaleAfter)
-		want["YieldBlocked"] = mayHaveChecks && !t.forcedByOperator
-	}
 	want["YieldIgnored"] = m.needsYieldIgnoredAlert(c)
 	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.beganAt, m.policy.ConfirmWithin)
-	want["SoleUnhealthy"] = t.electedWhileFailing
-	want["LeaderSilent"] = m.needsLeaderSilentAlert(c)
 	return append(due, alertChanges(c.alerts, want)...)
 }
 

@@ -11,15 +11,12 @@ import (
 
 // loss tells how a component has lost its leader. It holds until the next one works.
 type loss struct {
-	isOrderly    bool      // the holder has let go by itself
-	isLapse      bool      // the journal shows that its lease has expired
-	isAlerted    bool      // by the alert NoLeader
-	isUnmeasured bool      // and its last renewal is not known
-	isFailure    bool      // it has reported a failure
-	isLost       bool      // it has reported that its lease is lost
-	isCleared    bool      // it had not joined, and onRevoke has removed its address after such a loss
-	isWanted     bool      // a successor has failed
-	neededSince  time.Time // when the first candidate joined after an orderly end
+	isOrderly    bool // the holder has let go by itself
+	isLapse      bool // the journal shows that its lease has expired
+	isAlerted    bool // by the alert NoLeader
+	isUnmeasured bool // and its last renewal is not known
+	isFailure    bool // it has reported a failure
+	isLost       bool // it has reported that its lease is lost
 }
 
 // updateLeaderless maintains the time since which the journal shows no working leader, although one is needed.
@@ -39,11 +36,7 @@ func (m *Model) isHeld(t *term) bool {
 }
 
 func (m *Model) needsLeader(c *component) bool {
-	return c.intent != nil || m.hasCandidate(c) || c.loss.isFailure || c.loss.isCleared || c.loss.isWanted || m.awaitsConfirm(c)
-}
-
-func (m *Model) awaitsConfirm(c *component) bool {
-	return c.term != nil && !c.term.confirmed && !m.isManaged()
+	return !c.hasEnded && (c.epoch() != 0 || c.isContended)
 }
 
 // noteLapse dates the downtime by the holder's last renewal.
@@ -65,7 +58,7 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 		c.noteLapse(cmp.Or(d.Lease.Proven, d.Lease.Renewed))
 		c.loss.isLapse = c.loss.isLapse || (!c.loss.isOrderly && !t.released && !c.loss.isFailure)
 		if !t.released && !c.loss.isOrderly {
-			m.addFailure(c, failure{term: t})
+			m.addFailure(c, failure{term: t, isLapse: true})
 			if !t.workingSince.IsZero() && d.Lease.Renewed.Sub(t.workingSince) < m.settleTime() {
 				m.strike(t)
 			}
@@ -79,7 +72,6 @@ func (m *Model) noteLoss(c *component, d *journal.Revoke) {
 	switch {
 	case m.isManaged():
 	case d.Reason != "shutdown" && t.workingSince.IsZero():
-		c.loss.isWanted = true
 	case (d.Reason == "released" || d.Reason == "yielded") && m.hasCandidate(c) && !c.loss.isFailure && !c.loss.isLost:
 		c.loss.isOrderly = true
 	}
@@ -94,18 +86,10 @@ func (m *Model) hasLease(p Process) bool {
 // overdueSince returns the time from which rule NoLeader counts, or zero.
 func (m *Model) overdueSince(c *component) time.Time {
 	t, since := c.term, c.leaderlessSince
-	isLeftToLease := t != nil && m.isManaged() && m.isHeld(t) && t.confirmed
-	if isLeftToLease || (c.loss.isOrderly && !m.hasCandidate(c) && !c.loss.isWanted && (!m.awaitsConfirm(c) || !m.isHeld(t))) {
-		since = time.Time{}
-	}
 	if t != nil && m.needsLeader(c) && m.hasLease(t.Process) && m.hasLeaseExpired(t) {
 		since = earliestTime(since, latestTime(m.leaseEnd(t).Add(-time.Duration(m.policy.Lease.Duration)), t.beganAt, t.workingSince))
 	}
-	since = earliestTime(since, m.crashLoopSince(c, !since.IsZero()))
-	if since.IsZero() {
-		return since
-	}
-	return latestTime(since, c.loss.neededSince)
+	return earliestTime(since, m.crashLoopSince(c, !since.IsZero()))
 }
 
 // earliestTime ignores a zero time.
@@ -116,20 +100,9 @@ func earliestTime(a, b time.Time) time.Time {
 	return a
 }
 
-// needsNoLeaderAlert reports whether the alert NoLeader should be active.
-func (m *Model) needsNoLeaderAlert(c *component) bool {
-	since := m.overdueSince(c)
-	t, raised := c.term, c.alerts["NoLeader"]
-	if raised == 0 && t != nil && m.isManaged() && !t.confirmed && since.Before(m.takeoverAt) &&
-		m.now.Sub(earliestTime(t.beganAt, m.takeoverAt.Add(time.Duration(m.policy.LeaderlessAfter)))) < 2*time.Second {
-		return false
-	}
-	if raised <= c.epoch() || (t != nil && !t.hasLapsed && raised < t.confirmSequence) {
-		return m.hasTimedOut(since, m.policy.LeaderlessAfter)
-	}
-
-	// An instance that has just taken over needs one lease duration to learn
-	// whether the holder is alive. The alert stays until then.
-	isKnown := c.term == nil || !m.isManaged() || m.hasTimedOut(m.takeoverAt, m.policy.Lease.Duration)
-	return !isKnown || !since.IsZero()
+// awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald.
+func (m *Model) awaitsFirstConfirm(c *component) bool {
+	t := c.term
+	return t != nil && m.isManaged() && !t.confirmed && m.overdueSince(c).Before(m.takeoverAt) &&
+		m.now.Sub(earliestTime(t.beganAt, m.takeoverAt.Add(time.Duration(m.policy.LeaderlessAfter)))) < 2*time.Second
 }

@@ -8,13 +8,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// This file models rules Failure, CrashLoop and FailingTerms.
-
-// failure is a term that has failed or lapsed.
-type failure struct {
-	term       *term
-	isReported bool
-}
+// This file models rules Failure and FailingTerms.
 
 func (m *Model) settleTime() time.Duration {
 	return min(10*time.Second, time.Duration(m.policy.LeaderlessAfter))
@@ -59,34 +53,6 @@ func (m *Model) isInLockDelay(t *term) bool {
 
 func (c *component) hasFailed(t *term) bool {
 	return len(c.failures) > 0 && c.failures[len(c.failures)-1].term == t
-}
-
-func (m *Model) addFailure(c *component, f failure) {
-	if c.hasFailed(f.term) {
-		return
-	}
-	if worked, _ := m.workTime(f.term); worked >= m.settleTime() {
-		c.failures = nil
-	}
-	c.failures = append(c.failures, f)
-}
-
-// crashLoopSince returns the first failure of a crash loop that counts for rule NoLeader, or zero.
-func (m *Model) crashLoopSince(c *component, isLeaderless bool) time.Time {
-	n := len(c.failures)
-	if n < 2 || (n == 2 && !c.failures[1].isReported) || !m.needsLeader(c) {
-		return time.Time{}
-	}
-	if t := c.term; t != nil && !c.hasFailed(t) {
-		if worked, _ := m.workTime(t); worked >= m.settleTime() {
-			return time.Time{}
-		}
-	}
-	first, last := c.failures[0].term.stoppedAt, c.failures[n-1].term.stoppedAt
-	if isLeaderless || c.alerts["NoLeader"] != 0 || last.Sub(first) >= time.Duration(m.policy.LeaderlessAfter) {
-		return first
-	}
-	return time.Time{}
 }
 
 // strikes are the failed terms of a candidate (rule FailingTerms).

@@ -89,7 +89,8 @@ type component struct {
 	usedAt           time.Time
 	leaderlessSince  time.Time
 	loss             loss
-	silence          alertedSilence
+	illness          illness
+	isContended      bool
 	failures         []failure // in a row
 	alerts           map[string]uint64
 }
@@ -103,7 +104,10 @@ type term struct {
 	endedAt              time.Time
 	workingSince         time.Time
 	stoppedAt            time.Time
-	failedAt             time.Time // of the last report of its failure
+	failedAt             time.Time       // of the last report of its failure
+	silence              *alertedSilence // from the record that has found it silent until it is heard again
+	silentSince          time.Time
+	repeatedAt           time.Time
 	repeatSequence       uint64
 	isRepeated           bool // its grant is, regularly
 	confirmSequence      uint64
@@ -201,6 +205,7 @@ func (m *Model) Apply(r *journal.Record) string {
 
 	if d, ok := r.Event.Data.(*journal.Watch); ok {
 		m.noteAbsence(d.Absence)
+		m.followSilenceNote(m.component(r.Event.Component).term, d)
 	}
 	verdict := m.applyEvent(&r.Event, m.component(r.Event.Component))
 	if c := m.component(r.Event.Component); verdict == "applied" || (c.usedAt.IsZero() && len(c.refusedSessions) > 0) {
@@ -213,6 +218,7 @@ func (m *Model) Apply(r *journal.Record) string {
 	// Drop the transfers that this record has made impossible.
 	for _, c := range m.components {
 		m.dropTransfer(c)
+		m.updateIllness(c)
 	}
 	m.Tick(r.Time)
 	return verdict
@@ -281,7 +287,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
-		m.noteSilenceAlert(c, d.Name)
+		m.noteSilenceAlert(c, d)
 		if d.Name == "CandidateFailing" {
 			m.alertedNames = m.failingNames()
 		}
@@ -295,6 +301,9 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		}
 	case *journal.Clear:
 		delete(m.alertsOf(e.Component), d.Name)
+		if d.Led {
+			c.term.silence = nil
+		}
 		if d.Name == "YieldBlocked" && c.term != nil {
 			c.term.yieldBlocked = false
 		}

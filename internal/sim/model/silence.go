@@ -60,10 +60,10 @@ func (m *Model) silenceOf(processes ...Process) alertedSilence {
 }
 
 // noteSilenceAlert keeps what tells a later sign of life from an earlier one.
-func (m *Model) noteSilenceAlert(c *component, name string) {
-	switch name {
+func (m *Model) noteSilenceAlert(c *component, d *journal.Alert) {
+	switch d.Name {
 	case "LeaderSilent":
-		c.silence = m.silenceOf(m.reporter(c.term))
+		m.noteSilent(c.term, d.Proven)
 	case "ObserversSilent":
 		var all []Process
 		for _, k := range m.candidates {
@@ -98,14 +98,30 @@ func (m *Model) reporter(t *term) Process {
 	return m.candidate(t.Candidate).process()
 }
 
-// needsLeaderSilentAlert models rule LeaderSilent for an open term.
-func (m *Model) needsLeaderSilentAlert(c *component) bool {
-	t, p := c.term, m.reporter(c.term)
-	switch raised := c.alerts["LeaderSilent"]; {
-	case !m.isHeld(t) || t.hasLapsed || !t.confirmed:
+func (m *Model) noteSilent(t *term, since time.Time) {
+	t.silence, t.silentSince = new(m.silenceOf(m.reporter(t))), since
+}
+
+// followSilenceNote takes journald's word for a silence under an open page. The term may be nil.
+func (m *Model) followSilenceNote(t *term, d *journal.Watch) {
+	switch {
+	case t == nil || d.Reason == "" || d.Sequence != t.epoch:
+	case d.Until.IsZero():
+		m.noteSilent(t, d.Since)
+	default:
+		t.silence = nil
+	}
+}
+
+// isLeaderSilent models rule LeaderSilent.
+func (m *Model) isLeaderSilent(c *component) bool {
+	if !m.isLed(c) {
 		return false
-	case raised != 0:
-		return raised > t.epoch && !m.hasReturned(p, c.silence)
+	}
+	t, p := c.term, m.reporter(c.term)
+	switch {
+	case t.silence != nil:
+		return !m.hasReturned(p, *t.silence)
 	case m.isManaged():
 		return m.isStale(p) && !m.hasLeaseExpired(t)
 	}

@@ -27,6 +27,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	}
 	switch {
 	case c.term != nil && c.term.session == d.Session:
+		c.term.repeatedAt = m.now
 		return "duplicate"
 	case !isAdmitted:
 		return "stale"
@@ -38,7 +39,11 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	k := m.candidate(d.Candidate)
 	if old := c.term; old != nil {
 		// The old leader may not know that it was replaced (rule Supersede).
-		wasSilent := c.alerts["LeaderSilent"] > old.epoch
+		wasSilent := old.silence != nil && m.isLed(c)
+		if wasSilent {
+			old.stop(old.silentSince)
+			m.addFailure(c, failure{term: old})
+		}
 		m.endTerm(c, "superseded")
 		if old.Candidate != d.Candidate {
 			if d.Follows != old.session && d.Follows != journal.AnySession && !wasSilent {
@@ -65,9 +70,6 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		m.lastContact[t.Process] = m.now // the first term begins with a full lease
 	}
 
-	if !m.isManaged() && c.loss.isOrderly && !c.loss.isWanted && !m.hasCandidate(c) {
-		c.loss.neededSince = m.now
-	}
 	c.hasEnded = false
 	m.beginTrial(k)
 	c.transfer = nil
@@ -114,9 +116,7 @@ func (c *component) epoch() uint64 {
 // to confirm, has to wait before it may lead again.
 func (m *Model) endTerm(c *component, reason string) {
 	t := c.term
-	if _, hasWorked := m.workTime(t); hasWorked && !c.hasFailed(t) {
-		c.failures = nil
-	}
+	m.noteEnd(c, reason)
 	t.endedAt = m.now
 	t.endReason = reason
 	c.term = nil
@@ -230,8 +230,6 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 	m.endTerm(c, d.Reason)
 	if m.policy.OnRevoke == policy.Clear && c.intent != nil && c.intent.Session == d.Session {
 		c.intent = nil
-		isLoss := (d.Reason == "lost" || d.Reason == "expired") && d.Decision == nil
-		c.loss.isCleared = ((isLoss && c.loss == loss{}) || (!m.isManaged() && !c.loss.isOrderly)) && !m.hasCandidate(c)
 	}
 	return "applied"
 }
@@ -243,7 +241,9 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 	if d.Session != "" && !isOpen && !isPublished {
 		return "stale"
 	}
-	c.intent, c.loss.isCleared, c.hasEnded = nil, false, c.hasEnded || d.Ends
+	if c.intent = nil; d.Ends && !c.hasEnded {
+		c.hasEnded, c.failures = true, nil
+	}
 	if t := c.term; t != nil {
 		delete(c.keptConfirms, [2]string{t.session, t.Candidate})
 	}

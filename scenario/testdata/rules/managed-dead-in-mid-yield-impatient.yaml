@@ -13,6 +13,6 @@ steps:
   - expect: {decisions: [{grant: {candidate: m-1}}, {yield: {session: S1, to: m-2}}]}
   - silent: m-1
   - advance: 23s
-  - expect: {decisions: [], alerts: []}
+  - expect: {without: [revoke], alerts: [LeaderUnhealthy]}
   - advance: 10s
-  - expect: {decisions: [{revoke: {session: S1, reason: expired}}, {grant: {candidate: m-2}}, {alert: {name: NoLeader}}], alerts: [NoLeader]}
+  - expect: {decisions: [{revoke: {session: S1, reason: expired}}, {grant: {candidate: m-2}}, {alert: {name: NoLeader}}], alerts: [LeaderUnhealthy, NoLeader]}

@@ -10,4 +10,4 @@ steps:
   - alive: c
   - advance: 1s
   - health: {candidate: a, status: fail, reason: disk full}
-  - expect: {view: {x: {candidate: a, yield: none}}, alerts: [NoLeader, YieldBlocked]}
+  - expect: {view: {x: {candidate: a, yield: none}}, alerts: [NoLeader]}

@@ -31,4 +31,5 @@ steps:
   - expect: {view: {overlord: {candidate: m-4, yield: none}}}
   - policy: {policy: {election: external, health: {maxYields: 3, window: 1h, failureThreshold: 1}}}
   - health:  {candidate: m-4, status: fail, reason: disk full}
+  - advance: 30s
   - expect: {view: {overlord: {candidate: m-4, yield: none}}, alerts: [StandbyUnfit, YieldBlocked]}
