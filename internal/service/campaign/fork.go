@@ -37,7 +37,8 @@ func (l lineage) next() lineage {
 // noteStray examines a heartbeat that has come after the caller's last one.
 func (c *caller) noteStray(found alive.Entry) {
 	own := c.last.link
-	if own != 0 && found.Incarnation == c.holder && found.Link != own && found.Link>>tagBits >= own>>tagBits {
+	isOwn := found.Incarnation == c.holder && c.isOwn(c.holder) // until it joins, the holder is its predecessor
+	if own != 0 && isOwn && found.Link != own && found.Link>>tagBits >= own>>tagBits {
 		c.next.strays = min(c.last.strays+2, 2*manyStrays)
 	}
 }
