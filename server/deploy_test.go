@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/server"
 )
 
@@ -97,6 +98,7 @@ func TestAlertRules(t *testing.T) {
 			Name  string `json:"name"`
 			Rules []struct {
 				Alert       string            `json:"alert"`
+				Record      string            `json:"record"`
 				Expr        string            `json:"expr"`
 				For         string            `json:"for"`
 				Labels      map[string]string `json:"labels"`
@@ -106,24 +108,27 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.NoError(t, yaml.UnmarshalStrict(text, &file))
 	known, own := knownMetrics(t), alertNames(t)
-	require.Len(t, own, 23)
-	own = slices.DeleteFunc(own, func(name string) bool { return name == "NotObserved" }) // that rule reads the observer's own metric
+	require.Len(t, own, 24)
 	var rules []string
 	for _, r := range file.Groups[0].Rules {
+		known.checkExpression(t, strings.ReplaceAll(r.Expr, "journald:alerts_open", "journald_alerts_active"))
+		if r.Record != "" {
+			continue
+		}
 		rules = append(rules, r.Alert)
-		known.checkExpression(t, r.Expr)
 		require.Contains(t, []string{"critical", "warning"}, r.Labels["severity"])
 		require.NotEmpty(t, r.Annotations["summary"])
 		require.NotEmpty(t, r.Annotations["description"])
-		raised := regexp.MustCompile(`journald_alerts_active{name="(\w+)"}`).FindStringSubmatch(r.Expr)
+		raised := regexp.MustCompile(`journald:alerts_open{name="(\w+)"}`).FindStringSubmatch(r.Expr)
 		require.Equal(t, slices.Contains(own, r.Alert), raised != nil, r.Alert)
 		if raised != nil {
 			require.Equal(t, r.Alert, raised[1])
+			require.Equal(t, api.AlertSeverity(r.Alert), r.Labels["severity"], "as for the receivers")
 		}
 	}
 	require.ElementsMatch(t, append(own, "JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
 		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "ArchiveBehind", "ArchiveFailing", "StandbyUnhealthy"), rules)
+		"CredentialsUnreadable", "ReceiverFailing", "ArchiveBehind", "ArchiveFailing"), rules)
 }
 
 func TestDashboard(t *testing.T) {

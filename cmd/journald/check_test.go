@@ -5,16 +5,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
-	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/query"
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/server"
@@ -97,34 +94,6 @@ func TestCheckUnknown(t *testing.T) {
 	away := s.run("check", "--server", "http://127.0.0.1:1")
 	require.Equal(t, query.CheckCritical, away.code, away.out)
 	require.Contains(t, away.out, "CRITICAL - journald: can't reach journald at http://127.0.0.1:1")
-}
-
-// The severity of each alert is that of the rules for Prometheus.
-func TestAlertSeverity(t *testing.T) {
-	text, err := os.ReadFile("../../deploy/prometheus/alerts.yaml")
-	require.NoError(t, err)
-	var file struct {
-		Groups []struct {
-			Rules []struct {
-				Alert  string            `json:"alert"`
-				Labels map[string]string `json:"labels"`
-			} `json:"rules"`
-		} `json:"groups"`
-	}
-	require.NoError(t, yaml.Unmarshal(text, &file))
-	own := []string{ // alerts of metrics only
-		"JournalHole", "SealingStalled", "ProjectorStale", "JournalFilling", "RecordParked",
-		"JournalFull", "MemberAway", "CopiesMissing", "CopyBehind", "StreamLeaderless", "LeasesNotRenewable",
-		"NotObserved", "CredentialsUnreadable", "ReceiverFailing", "ArchiveBehind", "ArchiveFailing", "StandbyUnhealthy",
-	}
-	compared := 0
-	for _, r := range file.Groups[0].Rules {
-		if !slices.Contains(own, r.Alert) {
-			require.Equal(t, r.Labels["severity"], api.AlertSeverity(r.Alert), r.Alert)
-			compared++
-		}
-	}
-	require.Equal(t, 22, compared)
 }
 
 func TestCheckOfAStartingServer(t *testing.T) {

@@ -29,9 +29,6 @@ func healthySeries() series {
 		"checkpoint_sequence": "100+1x30", "parked_records": "1x30", "log_bytes": "1e6x30", "log_max_bytes": "1e7x30",
 		"leases_renewable": "1x30", `member_reachable member="2"`: "1x30", `stream_has_leader stream="s"`: "1x30",
 		`copies_wanted stream="s"`: "3x30", `copies_reachable stream="s"`: "3x30", `copy_lag stream="s",server="2"`: "0x30",
-		`leader_info group="g",component="c",candidate="leader"`: "1x30",
-		`candidate_health group="g",candidate="leader"`:          "1x30",
-		`candidate_health group="g",candidate="standby"`:         "1x30",
 	}) {
 		maps.Copy(all, onBoth(key, values))
 	}
@@ -59,7 +56,12 @@ func faults() []fault {
 	for key := range gone {
 		gone[key] = "1x5 stale"
 	}
+	const page = `alerts_active group="g",component="c",name="NoLeader"`
+	goneWhilePaging := onBoth(page, "1x5 stale")
+	maps.Copy(goneWhilePaging, gone)
 	return []fault{
+		{goneWhilePaging, "NoLeader ProjectorStale"},
+		{onBoth(page, "1x29 stale"), ""},
 		{nil, ""},
 		{gone, "ProjectorStale"},
 		{onBoth("projector_active", "0x30"), "ProjectorStale"},
@@ -90,9 +92,6 @@ func faults() []fault {
 		{onBoth("archive_lag_seconds", "10x30"), ""},
 		{onBoth("archive_failing", "1x30"), "ArchiveFailing"},
 		{onBoth("archive_failing", "0x29 1"), ""},
-		{onBoth(`candidate_health group="g",candidate="standby"`, "0x30"), "StandbyUnhealthy"},
-		{onBoth(`candidate_health group="g",candidate="standby"`, "-1x30"), ""},
-		{onBoth(`candidate_health group="g",candidate="leader"`, "0x30"), ""},
 	}
 }
 
@@ -105,15 +104,15 @@ func (f fault) test() map[string]any {
 		for key, values := range all {
 			name, labels, _ := strings.Cut(key, " ")
 			input = append(input, map[string]any{
-				"series": fmt.Sprintf(`journald_%s{namespace=%q,job="j",%s}`, name, namespace, labels), "values": values,
+				"series": fmt.Sprintf(`journald_%s{namespace=%q,job="j",env="prod",%s}`, name, namespace, labels), "values": values,
 			})
 		}
 	}
 	for alert := range strings.FieldsSeq(f.alerts) {
-		want = append(want, map[string]any{"labels": fmt.Sprintf(`{alertname=%q,namespace="faulty",job="j"}`, alert), "value": 1})
+		want = append(want, map[string]any{"labels": fmt.Sprintf(`{alertname=%q,namespace="faulty",job="j",env="prod"}`, alert), "value": 1})
 	}
 	return map[string]any{"interval": "1m", "input_series": input, "promql_expr_test": []map[string]any{{
-		"expr": `max by (alertname, namespace, job) (ALERTS{alertstate="firing"})`, "eval_time": "30m", "exp_samples": want,
+		"expr": `max by (alertname, namespace, job, env) (ALERTS{alertstate="firing"})`, "eval_time": "30m", "exp_samples": want,
 	}}}
 }
 
@@ -133,7 +132,7 @@ func TestAlertRulesFire(t *testing.T) {
 
 	all := faults()
 	for _, r := range file.Groups[0].Rules {
-		if strings.Contains(r.Expr, "journald_alerts_active") {
+		if r.Alert != "" && strings.Contains(r.Expr, "journald:alerts_open") {
 			all = append(all, fault{onBoth(`alerts_active group="g",component="c",name="`+r.Alert+`"`, "1x30"), r.Alert})
 		}
 		require.True(t, slices.ContainsFunc(all, func(f fault) bool { return strings.HasSuffix(f.alerts, r.Alert) }), "no test of %s", r.Alert)
