@@ -137,6 +137,7 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	row.ScheduleOverdue = row.Schedule != nil && now.Sub(row.Schedule.At) > scheduleGrace
 	row.Ended, row.OnlyObserved = c.HasEnded(), service.TakesNoOrders(g, c)
 	row.Targets = service.TargetStatesOf(g, c)
+	row.Detail, row.Unwanted = row.DisplayState(), row.Availability != view.Led && g.IsUnwanted(c, now, live)
 	return row
 }
 

@@ -69,6 +69,12 @@ func (d *decider) isWanted() bool {
 	})
 }
 
+// IsUnwanted reports whether rule Wanted lets a component be without a leader. Older rules don't know that of every state.
+func (g *Group) IsUnwanted(c *Component, now time.Time, live Liveness) bool {
+	d := decider{group: g, component: c, now: now, liveness: live}
+	return g.has(feature.WantedLeaders) && !d.isWanted()
+}
+
 // awaitHeartbeat makes the rules run again soon, since a heartbeat is no record.
 func (d *decider) awaitHeartbeat() {
 	d.reevaluateAt(d.now.Add(time.Duration(d.group.Policy.Lease.RenewEvery)))

@@ -145,6 +145,10 @@ type ComponentRow struct {
 
 	// Availability is led, down, unknown or not-wanted.
 	Availability view.Availability `json:"availability,omitzero"`
+	// Detail is the finer word for it, see [ComponentRow.DisplayState].
+	Detail string `json:"state,omitzero"`
+	// Unwanted is set if no leader is known to work and none is wanted, also while the availability is unknown.
+	Unwanted bool `json:"unwanted,omitzero"`
 
 	// LeaderlessSince is set while the component needs a leader and has none.
 	// Overdue tells that this has lasted for the policy's leaderlessAfter.

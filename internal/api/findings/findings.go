@@ -53,7 +53,7 @@ func (l *List) Sort() {
 		switch {
 		case f.Group == "":
 			return 0
-		case f.Name == "NoLeader", f.Name == "LeaderSilent", f.Name == "LeaseExpired", f.Name == "NoSuccessor":
+		case f.Name == "NoLeader", f.Name == "LeaderSilent", f.Name == "LeaderUnknown", f.Name == "LeaseExpired", f.Name == "NoSuccessor":
 			return 1
 		}
 		return 2

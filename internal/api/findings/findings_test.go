@@ -2,6 +2,7 @@ package findings_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -36,4 +37,21 @@ func TestSeverityAndOrder(t *testing.T) {
 		"critical NoLeader g/e", "critical TargetFailing g/b",
 		"warning clock ", "warning TargetOutOfSync g/a", "warning TransferOverdue g/c", "warning StandbyUnfit g/d", "warning TargetOutOfSync g/f",
 	}, got)
+}
+
+func TestAnAlertStandsOnceAndAsTheReceiversHaveIt(t *testing.T) {
+	var list findings.List
+	list.AddGroup(&api.GroupRow{
+		Name: "g", Alerts: []view.Alert{{Name: "StandbyUnfit", Reason: "b is unfit"}},
+		Components: []api.ComponentRow{
+			{Component: "web", Unhealthy: "disk", Alerts: []view.Alert{{Name: "LeaderUnhealthy", Reason: "a stays"}}},
+			{Component: "preview-1", Unwanted: true, LeaseExpired: true},
+			{Component: "preview-2", Unwanted: true, UnobservedSince: time.Unix(1, 0)},
+		},
+		Candidates: []api.CandidateRow{{Name: "b", Joined: true, Health: "fail", Components: []string{"web"}}},
+	})
+	require.Equal(t, []findings.Finding{
+		{Severity: api.Warning, Name: "StandbyUnfit", Group: "g", Says: "b is unfit"},
+		{Severity: api.Critical, Name: "LeaderUnhealthy", Group: "g", Component: "web", Says: "a stays"},
+	}, list.Findings)
 }

@@ -17,7 +17,8 @@ type judge struct {
 	group *api.GroupRow
 }
 
-// AddGroup adds the findings of a group, whose row must have all candidates of its components.
+// AddGroup adds the findings of a group, whose row must have all candidates of its components. Each alert
+// stands as the receivers have got it. The other findings are warnings, and give way to their alert once that is due.
 func (l *List) AddGroup(g *api.GroupRow) {
 	j := judge{l, g}
 	j.addAlerts("", g.Alerts, time.Time{})
@@ -40,6 +41,10 @@ func (l *List) AddGroup(g *api.GroupRow) {
 	j.addStandbys()
 }
 
+func hasAlert(alerts []view.Alert, names ...string) bool {
+	return slices.ContainsFunc(alerts, func(a view.Alert) bool { return slices.Contains(names, a.Name) })
+}
+
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // warn returns the new finding, which is valid until the next one is added.
@@ -50,10 +55,6 @@ func (j judge) warn(name, component, says string) *Finding {
 
 func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince time.Time) {
 	for _, a := range alerts {
-		switch a.Name {
-		case "StandbyUnfit", "LeaderUnhealthy", "NoSuccessor", "NotObserved":
-			continue // the present state gives these findings at once, and with today's details
-		}
 		f := j.warn(a.Name, component, a.Reason)
 		f.Severity, f.Since = api.AlertSeverity(a.Name), a.Since
 		if a.Name == "NoLeader" && !leaderlessSince.IsZero() && leaderlessSince.Before(a.Since) {
@@ -64,15 +65,17 @@ func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince 
 
 // addUnobserved warns if journald has lost sight of elections, and so does not know their leaders.
 func (j judge) addUnobserved() {
-	isSilence := func(a view.Alert) bool { return a.Name == "LeaderSilent" }
+	isTold := func(alerts []view.Alert) bool {
+		return hasAlert(alerts, "LeaderSilent", "LeaderUnknown", "NotObserved")
+	}
 	var count int
 	var last *api.ComponentRow
 	for i := range j.group.Components {
-		if c := &j.group.Components[i]; !c.Ended && !c.UnobservedSince.IsZero() && !slices.ContainsFunc(c.Alerts, isSilence) {
+		if c := &j.group.Components[i]; !c.Ended && !c.Unwanted && !c.UnobservedSince.IsZero() && !isTold(c.Alerts) {
 			count, last = count+1, c
 		}
 	}
-	if last == nil {
+	if last == nil || isTold(j.group.Alerts) {
 		return
 	}
 	components := "1 component"
@@ -86,20 +89,15 @@ func (j judge) addUnobserved() {
 // addLeader warns of a component without a working leader, if no alert does.
 func (j judge) addLeader(c *api.ComponentRow) {
 	warn := func(name, says string) { j.warn(name, c.Component, says).Since = c.LeaderlessSince }
-	isCovered := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool {
-		return api.AlertSeverity(a.Name) == api.Critical || a.Name == "LockAbandoned" || a.Name == "GrantedUnconfirmed"
-	})
+	pages := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return api.AlertSeverity(a.Name) == api.Critical })
 	switch {
-	case isCovered || c.State() == "unknown":
+	case pages, c.Unwanted, c.State() == "unknown", hasAlert(c.Alerts, "LockAbandoned", "GrantedUnconfirmed", "NoSuccessor"):
 	case c.LeaseExpired:
 		warn("LeaseExpired", c.Candidate+" has stopped renewing, and nobody has taken over")
 	case c.Unhealthy != "" && !c.ForcedTransfer:
 		warn("LeaderUnhealthy", c.Candidate+" is unhealthy: "+c.Unhealthy)
 	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
 		warn("LeaseExpired", c.LastHolder+" has lost its lock, and nobody has taken over")
-	case c.Overdue && c.Vacancy == journal.EndReleased:
-		warn("NoSuccessor", "nobody has led since an orderly stop at "+timeText(c.LeaderlessSince)+
-			"; if nobody should lead, `journald forget` ends the election")
 	case c.Overdue && c.Vacancy != journal.EndFinished:
 		warn("NoSuccessor", "nobody has led since "+timeText(c.LeaderlessSince))
 	}
@@ -119,7 +117,7 @@ func (j judge) addOrders(c *api.ComponentRow) {
 
 // addTargets warns of a target that may not show the leader, until its alert is due.
 func (j judge) addTargets(c *api.ComponentRow) {
-	if slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "TargetFailing" || a.Name == "PublishedDrift" }) {
+	if hasAlert(c.Alerts, "TargetFailing", "PublishedDrift") {
 		return
 	}
 	for _, t := range c.Targets {
@@ -137,11 +135,12 @@ func (j judge) addTargets(c *api.ComponentRow) {
 // been replaced, so it counts only if no other is left.
 func (j judge) addStandbys() {
 	hasStandby, isExcluded, dead := map[string]bool{}, map[string]bool{}, map[string]string{}
+	isTold := hasAlert(j.group.Alerts, "StandbyUnfit")
 	for _, k := range j.group.Candidates {
 		isExcluded[k.Name] = k.Excluded
 		standsBy := standbyComponents(&k)
 		isDead := k.Lapsed || !k.SilentSince.IsZero()
-		if k.Health == "fail" && !isDead && len(standsBy) > 0 {
+		if k.Health == "fail" && !isDead && len(standsBy) > 0 && !isTold {
 			j.warn("StandbyUnfit", "", fmt.Sprintf("%s can't take over: %s: %s", k.Name, k.FailingCheck, k.FailureReason))
 		}
 		for _, component := range standsBy {
@@ -152,10 +151,11 @@ func (j judge) addStandbys() {
 	}
 	for i := range j.group.Components {
 		switch c := &j.group.Components[i]; {
+		case hasAlert(c.Alerts, "StandbyUnfit"):
 		case c.UnfitStandbys != "" && c.State() != "unknown":
 			j.warn("StandbyUnfit", c.Component, c.UnfitStandbys)
 		case hasStandby[c.Component]:
-		case dead[c.Component] != "" && c.State() == "confirmed":
+		case dead[c.Component] != "" && c.State() == "confirmed" && !isTold:
 			j.warn("StandbyUnfit", c.Component, "no standby is left, since "+dead[c.Component]+" has stopped reporting")
 		case isExcluded[c.Candidate]:
 			j.warn("StandbyUnfit", c.Component, c.Candidate+" leads although it is excluded, and no standby could follow it")

@@ -41,7 +41,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		// The old leader may not know that it was replaced (rule Supersede).
 		wasSilent := old.silence != nil && m.isLed(c)
 		if wasSilent {
-			old.stop(old.silentSince)
+			c.noteLapse(old.silentSince)
 			m.addFailure(c, failure{term: old})
 		}
 		m.endTerm(c, "superseded")
