@@ -10,12 +10,15 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/cmd/journald/internal/run"
 )
 
 func main() {
+	cobra.EnableCommandSorting = false // each section of the help begins with its everyday commands
 	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
 		if err := run.Guard(os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "journald:", err)

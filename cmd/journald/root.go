@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/signal"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,13 +57,12 @@ func newRoot(p *cli.Process, parsed *bool) *cobra.Command {
 		Use:   "journald",
 		Short: "Record and publish the leaders of a distributed system",
 		Long: "journald records who leads each component of a distributed system, and shows the\n" +
-			"leaders in Kubernetes, ZooKeeper and NATS.",
+			"leaders in Kubernetes, ZooKeeper and NATS. A service with a lock of its own\n" +
+			"reports it to POST /v1/groups/GROUP/components/COMPONENT/lock.",
 		Example: "  journald serve\n" +
-			"  journald publish grant demo/web candidate=web-1 session=S1 \\\n" +
-			"      lock.kind=lease lock.revision=1\n" +
-			"  journald publish confirm demo/web candidate=web-1 session=S1 \\\n" +
-			"      address=http://web-1:8080\n" +
+			"  journald run demo/web -- ./server               run it on one host at a time\n" +
 			"  journald demo flink\n\n" +
+			"  journald check                                  is anything wrong?\n" +
 			"  journald get leaders demo/web                   who leads?\n" +
 			"  journald get leaders --at 2026-08-01T03:12:00Z  who led then?\n" +
 			"  journald why demo/web                           why?\n" +
@@ -143,8 +143,7 @@ func addSubcommands(p *cli.Process, root *cobra.Command, remote *cli.Remote) {
 		}
 	}
 
-	addCommands("run", run.Command(remote))
-	addCommands("run", start.Commands(remote)...)
+	addCommands("run", slices.Insert(start.Commands(remote), 1, run.Command(remote))...) // right after serve
 	addCommands("query", query.Commands(remote)...)
 	addCommands("audit", audit.Commands(remote)...)
 	addCommands("operate", operate.Commands(remote)...)

@@ -11,14 +11,14 @@ import (
 // Commands returns the commands of this group.
 func Commands(r *cli.Remote) []*cobra.Command {
 	return []*cobra.Command{
-		newPublish(r),
+		newCheck(r),
 		newGet(r),
+		newWhy(r),
 		newDescribe(r),
 		newHistory(r),
-		newWhy(r),
-		newDiff(r),
-		newCheck(r),
 		newStatus(r),
+		newDiff(r),
 		newWait(r),
+		newPublish(r),
 	}
 }
