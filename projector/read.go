@@ -123,7 +123,7 @@ func (p *Projector) Verdict(sequence uint64) (v view.Verdict, reason string, ok 
 func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Liveness)) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	read(p.core.View(), p.now(), p.core.Liveness())
+	read(p.core.View(), p.now(), p.core.shownLiveness())
 }
 
 // LeaseUsed returns the part of its lease that has passed since this instance saw

@@ -125,3 +125,14 @@ func (c *Core) decidingLiveness() view.Liveness {
 	live.HeardSince, live.IsUnheard = c.leases.heardSince, c.leases.isUnheard
 	return live
 }
+
+// shownLiveness is for answers, which must call nobody able to take over whom a decision would pass over.
+// They need a heartbeat that is overdue for that, since an instance that has just started has heard nobody.
+func (c *Core) shownLiveness() view.Liveness {
+	live := c.Liveness()
+	live.IsUnheard = func(h view.Holder) bool {
+		_, hasSent := c.leases.lastHeartbeat(h)
+		return hasSent && c.leases.watchesHeartbeats && c.leases.isUnheard(h)
+	}
+	return live
+}

@@ -50,16 +50,17 @@ func (s *Server) getComponent(w http.ResponseWriter, r *http.Request) error {
 func componentState(g *view.Group, c *view.Component, now time.Time, live view.Liveness) *api.Component {
 	row := componentRow(g, c, now, live)
 	out := &api.Component{
-		Group:       g.Name,
-		Phase:       c.Phase(),
-		State:       row.DisplayState(),
-		Ready:       service.Readiness(c),
-		LastHeard:   row.LastHeard,
-		Component:   *c,
-		Paused:      g.Paused,
-		PausedTill:  g.PausedTill,
-		GroupAlerts: g.Alerts,
-		Eligibility: g.RankCandidates(c, now, live),
+		Group:        g.Name,
+		Phase:        c.Phase(),
+		State:        row.Detail,
+		Availability: row.Availability,
+		Ready:        service.Readiness(c),
+		LastHeard:    row.LastHeard,
+		Component:    *c,
+		Paused:       g.Paused,
+		PausedTill:   g.PausedTill,
+		GroupAlerts:  g.Alerts,
+		Eligibility:  g.RankCandidates(c, now, live),
 	}
 
 	// Eligibility is ordered by rank, but Candidates by name.

@@ -50,6 +50,7 @@ type pageData struct {
 	Groups            []api.GroupRow // those with remarks
 	Rows              []api.ComponentRow
 	Candidates        []api.CandidateRow
+	Departed          int
 	LeaderExplanation *why.Answer
 	TermTables        []termsTable
 	Record            *api.Record
@@ -151,7 +152,9 @@ func (d *pageData) addGroup(g api.GroupRow, f rowFilter) {
 		}
 	}
 	for _, candidate := range g.Candidates {
-		if f.state == "" && f.matches(candidate.Group+"/"+candidate.Name+" "+candidate.Address) {
+		if f.isEmpty() && candidate.HasDeparted() {
+			d.Departed++
+		} else if f.state == "" && f.matches(candidate.Group+"/"+candidate.Name+" "+candidate.Address) {
 			d.Candidates = append(d.Candidates, candidate)
 		}
 	}
@@ -181,7 +184,7 @@ func (f rowFilter) selects(row *api.ComponentRow) bool {
 	switch {
 	case f.state == "look" && f.urgencyOf(row) == 0,
 		f.state == "leaderless" && !isLeaderless(row),
-		f.state == "unknown" && row.UnobservedSince.IsZero():
+		f.state == "unknown" && row.Availability != view.NotKnown:
 		return false
 	}
 
@@ -226,7 +229,7 @@ func (s *Server) fillComponentPage(
 
 	reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
 		g := v.Group(scope.group)
-		d.Candidates = componentState(g, g.Components[scope.component], now, live).Candidates
+		d.Candidates, d.Departed = api.Living(componentState(g, g.Components[scope.component], now, live).Candidates)
 	})
 	key := componentKey{scope.group, scope.component}
 	if d.LeaderExplanation, err = s.explainLeader(ctx, reader, key, noCandidate); err != nil {

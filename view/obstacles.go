@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/policy"
 )
 
 // Obstacle is a reason why a candidate can't take over a component. Obstacles
@@ -85,7 +87,10 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	}
 	d := decider{group: g, component: c, now: now, liveness: live}
 	if k.hasLostLease() || !d.isAlive(k) {
-		const detail = "its lease expired, and it has not joined or reported since"
+		detail := "its lease expired, and it has not joined or reported since"
+		if g.Policy.Election != policy.Managed {
+			detail = "its heartbeats have stopped"
+		}
 		add(Obstacle{Name: obstacleLeaseExpired, Detail: detail})
 	}
 

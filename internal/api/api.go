@@ -13,6 +13,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -309,6 +310,17 @@ type CandidateRow struct {
 	SilentSince time.Time `json:"silentSince,omitzero"`
 }
 
+// HasDeparted reports whether tables may leave the candidate out: it takes no part, holds no term, and no order names it.
+func (k *CandidateRow) HasDeparted() bool {
+	return !k.Joined && !k.Excluded && len(k.LedComponents) == 0
+}
+
+// Living returns the candidates that have not departed, and the number of the others.
+func Living(all []CandidateRow) (living []CandidateRow, departed int) {
+	living = slices.DeleteFunc(slices.Clone(all), func(k CandidateRow) bool { return k.HasDeparted() })
+	return living, len(all) - len(living)
+}
+
 // Groups is a page of groups, ordered by name.
 type Groups struct {
 	Sequence uint64     `json:"sequence"`      // newest record in the view
@@ -326,18 +338,19 @@ type Group struct {
 
 // Component is the complete state of a component.
 type Component struct {
-	Sequence        uint64           `json:"sequence"`
-	AsOf            time.Time        `json:"asOf,omitzero"` // set only for a past state
-	Group           string           `json:"group"`
-	Phase           string           `json:"phase"`
-	State           string           `json:"state"`              // see [ComponentRow.DisplayState]
-	Ready           string           `json:"ready"`              // true, false or unknown
-	LastHeard       time.Time        `json:"lastHeard,omitzero"` // as in a [ComponentRow]
-	TargetSpecs     []journal.Target `json:"targetSpecs,omitempty"`
-	ObservedTargets []string         `json:"observed,omitempty"`   // targets that are only read
-	Paused          bool             `json:"paused,omitzero"`      // elections are paused for the group
-	PausedTill      time.Time        `json:"pausedTill,omitzero"`  // zero if paused indefinitely
-	Candidates      []CandidateRow   `json:"candidates,omitempty"` // candidates that may lead the component
+	Sequence        uint64            `json:"sequence"`
+	AsOf            time.Time         `json:"asOf,omitzero"` // set only for a past state
+	Group           string            `json:"group"`
+	Phase           string            `json:"phase"`
+	State           string            `json:"state"` // see [ComponentRow.DisplayState]
+	Availability    view.Availability `json:"availability,omitzero"`
+	Ready           string            `json:"ready"`              // true, false or unknown
+	LastHeard       time.Time         `json:"lastHeard,omitzero"` // as in a [ComponentRow]
+	TargetSpecs     []journal.Target  `json:"targetSpecs,omitempty"`
+	ObservedTargets []string          `json:"observed,omitempty"`   // targets that are only read
+	Paused          bool              `json:"paused,omitzero"`      // elections are paused for the group
+	PausedTill      time.Time         `json:"pausedTill,omitzero"`  // zero if paused indefinitely
+	Candidates      []CandidateRow    `json:"candidates,omitempty"` // candidates that may lead the component
 
 	// Eligibility tells whether each candidate can be elected, the best first.
 	Eligibility []view.Eligibility `json:"chances,omitempty"`

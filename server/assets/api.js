@@ -9,6 +9,8 @@
  * @property {string} group
  * @property {string} component
  * @property {string} phase
+ * @property {string} availability
+ * @property {string} state
  * @property {number} [epoch]
  * @property {string} [candidate]
  * @property {string} [since]

@@ -6,7 +6,7 @@ import { approvalsCard, readApprovals } from "./approvals.js";
 import { command } from "./command.js";
 import { card, fact, h, name, table, update } from "./dom.js";
 import { eventsTable, timeLink } from "./events.js";
-import { badge, findingItem, healthBadge, observedMark, observedTarget, obstacleText, stateOf } from "./findings.js";
+import { badge, findingItem, hasDeparted, healthBadge, observedMark, observedTarget, obstacleText, stateBadge } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, orderButton, pauseButton } from "./order-dialog.js";
@@ -142,12 +142,16 @@ export class ComponentView {
   /** @param {Component} details */
   successors({ chances, candidates }) {
     if (!chances?.length) return h("p", { class: "faint" }, "No candidate has joined.");
-    return table(["Candidate", "Obstacles", ...(this.mayOrderGroup ? ["Orders"] : [])], chances.map(({ candidate, obstacles }) => {
+    const departed = new Set(candidates?.filter(hasDeparted).map((k) => k.name));
+    const living = chances.filter(({ candidate }) => !departed.has(candidate));
+    const { group, at } = place();
+    const rest = departed.size > 0 && h("p", {}, h("a", { href: link({ group, at }) }, `${departed.size} departed`));
+    return [table(["Candidate", "Obstacles", ...(this.mayOrderGroup ? ["Orders"] : [])], living.map(({ candidate, obstacles }) => {
       const known = candidates?.find((k) => k.name === candidate);
       return [candidate, holder(candidate),
         obstacles?.length ? obstacles.map((o) => h("div", {}, sentence(obstacleText(o)))) : h("span", { class: "good" }, "✓ none: it can take over"),
         known && candidateOrders(known)];
-    }));
+    })), rest];
   }
 }
 
@@ -160,7 +164,7 @@ function facts(row, { terms }) {
   const previous = terms.find((term) => term.ended);
   const since = row.since ?? previous?.ended;
   return h("dl", { class: "facts card" },
-    fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")), " ", badge(stateOf(row)),
+    fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")), " ", stateBadge(row),
       row.epoch && h("small", {}, "epoch ", h("a", { href: recordLink(row.epoch) }, row.epoch))),
     row.candidate && fact("Health", healthBadge(row)),
     since && fact("For", age(since), h("small", {}, "since ", exact(Date.parse(since)))),

@@ -16,24 +16,24 @@ import { sentence } from "./words.js";
 export const observedTarget = (row) => (row.epoch ? undefined : row.targets?.find((t) => t.leader));
 
 /**
- * Returns the state of the election, whatever the health of its leader.
+ * Returns the availability of a component, with the finer word beside it.
  * @param {Row} row
  */
-export function stateOf(row) {
-  if (observedTarget(row)) return "observed";
-  if (row.ended) return "ended";
-  if (row.unobservedSince) return "unknown";
-  if (row.job && (row.released || row.phase === "vacant")) return "idle";
-  if (row.released) return "released";
-  if (row.lapsed) return "lapsed";
-  return row.phase;
-}
+export const stateBadge = ({ availability, state }) => [badge(availability), state !== availability && [" ", h("small", {}, state)]];
+
+/**
+ * Reports whether tables may leave a candidate out, as the command line does.
+ * @param {Candidate} k
+ */
+export const hasDeparted = (k) => !k.joined && !k.excluded && !k.leads?.length;
 
 /** @type {Record<string, {sign: string, tone: string}>} */
 export const states = {
   confirmed: { sign: "●", tone: "good" },
   observed: { sign: "●", tone: "good" },
-  idle: { sign: "○", tone: "good" },
+  led: { sign: "●", tone: "good" },
+  "not-wanted": { sign: "○", tone: "good" },
+  down: { sign: "✕", tone: "bad" },
   "in-sync": { sign: "✓", tone: "good" },
   healthy: { sign: "✓", tone: "good" },
   pass: { sign: "✓", tone: "good" },
@@ -57,8 +57,7 @@ export const states = {
 };
 
 /** @param {Row} row */
-export const isLeaderless = (row) =>
-  states[stateOf(row)]?.tone === "bad" || (stateOf(row) === "confirmed" && Boolean(row.unhealthy && row.leaderlessSince));
+export const isLeaderless = (row) => row.availability === "down";
 
 /**
  * Returns the name of a finding in words: "No leader" for NoLeader.

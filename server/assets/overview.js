@@ -7,7 +7,7 @@ import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
 import { card, h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
 import { failoversCard, readFailovers } from "./failovers.js";
-import { badge, candidateRemarks, findingItem, healthBadge, isLeaderless, observedMark, observedTarget, stateOf, titleOf } from "./findings.js";
+import { badge, candidateRemarks, findingItem, hasDeparted, healthBadge, isLeaderless, observedMark, observedTarget, stateBadge, titleOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
 import { candidateOrders, pauseButton } from "./order-dialog.js";
@@ -28,7 +28,7 @@ const columns = ["Component", "State", "Leader", "Health", "For", "Address"];
 /** @type {Record<string, (row: Row) => boolean>} */
 const filters = {
   leaderless: isLeaderless,
-  unknown: (row) => Boolean(row.unobservedSince),
+  unknown: (row) => row.availability === "unknown",
 };
 
 export class Overview {
@@ -215,7 +215,7 @@ export class Overview {
     const { at } = place();
     const open = this.opened.get(group.name) ?? isOpen;
     const leaderless = rows.filter(isLeaderless).length;
-    const idle = rows.filter((row) => stateOf(row) === "idle").length;
+    const idle = rows.filter((row) => row.availability === "not-wanted").length;
     const unknown = rows.filter(filters.unknown).length;
     const [first, more] = this.limited("components " + group.name, rows, manyRows);
     return h("details", { class: "group", "data-key": group.name, open },
@@ -223,7 +223,7 @@ export class Overview {
         h("h3", {}, name(group.name)),
         h("span", { class: "counts" },
           h("span", {}, `${rows.length - leaderless - unknown - idle} with a leader`),
-          idle > 0 && h("span", {}, `${idle} idle`),
+          idle > 0 && h("span", {}, `${idle} not wanted`),
           leaderless > 0 && h("span", { class: "bad" }, `✕ ${leaderless} without leader`),
           unknown > 0 && h("span", { class: "wait" }, `? ${unknown} unknown`),
           group.paused && h("span", { class: "wait" }, "paused"))),
@@ -231,22 +231,26 @@ export class Overview {
         rows.length > 0 && h("table", { class: "components" }, tableHead(columns),
           this.blocks.bodies(`${group.name} ${at}`, first.map((row) => withRemarks(row, this.findingsAbout)), (row) => componentRow(row, at))),
         more,
-        candidates.length > 0 && this.candidates(group.name, candidates),
+        this.candidates(group.name, candidates.filter((k) => !hasDeparted(k)), "candidate"),
+        this.candidates(group.name, candidates.filter(hasDeparted), "departed candidate"),
       ]);
   }
 
   /**
    * @param {string} group
    * @param {import("./api.js").Candidate[]} all
+   * @param {string} kind
    */
-  candidates(group, all) {
-    const key = "candidates " + group;
-    const open = this.opened.get(key) ?? Boolean(this.only);
+  candidates(group, all, kind) {
+    if (!all.length) return false;
+    const key = `${kind}s ${group}`;
+    const areLiving = !all.some(hasDeparted);
+    const open = this.opened.get(key) ?? (areLiving && Boolean(this.only));
     const [first, more] = this.limited(key, all, 100);
     const troubled = all.filter((k) => k.health === "fail" || candidateRemarks(k).length).length;
     return h("details", { "data-key": key, class: "inner", open },
-      h("summary", { "data-section": key }, plural(all.length, "candidate"),
-        troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
+      h("summary", { "data-section": key }, plural(all.length, kind),
+        areLiving && troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
       open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
         k.name, holder(k.name), badge(k.health),
         !k.leads?.length ? "nothing" : k.leads.length > 5 ? plural(k.leads.length, "component") : name(k.leads.join(", ")),
@@ -341,7 +345,7 @@ function componentRow(row, at) {
   return tableRow(columns, component, [
     [h("a", { href: link({ group, component, at }) }, component), row.onlyObserved && observedMark(),
       row.remarks && h("small", { class: "remark" }, row.remarks)],
-    badge(stateOf(row)),
+    stateBadge(row),
     [holder(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
     healthBadge(row),
     age(row.since) ?? "–",

@@ -23,6 +23,7 @@ type Listing struct {
 	Columns   []Heading
 	Rows      []Row
 	EmptyText string // message on standard error for an empty list
+	Footnote  string // message on standard error after any list
 }
 
 // Heading is a [Column] without its cell function. It lets listing and printer

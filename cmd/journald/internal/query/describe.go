@@ -96,6 +96,9 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	line := cli.NewLineWriter(w)
 	line("Component", "%s/%s", c.Group, c.Name)
+	if c.Availability != "" {
+		line("Availability", "%s", c.Availability)
+	}
 	line("State", "%s, as of record %d%s", cli.FirstNonEmpty(c.State, c.Phase), c.Sequence, asOfText(c.AsOf))
 	if c.Paused {
 		line("Paused", "no elections and no yields %s", pauseText(c.PausedTill))
@@ -122,9 +125,12 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	}
 
 	describeTargets(line, c, now)
-	for i := range c.Candidates {
-		line("Candidate "+c.Candidates[i].Name, "%s",
-			candidateText(&c.Candidates[i], c.Eligibility, now))
+	living, departed := api.Living(c.Candidates)
+	for i := range living {
+		line("Candidate "+living[i].Name, "%s", candidateText(&living[i], c.Eligibility, now))
+	}
+	if departed > 0 {
+		line("Departed", "%s, see `journald get candidates %s/%s --departed`", cli.Plural(departed, "candidate"), c.Group, c.Name)
 	}
 
 	for _, a := range c.GroupAlerts {

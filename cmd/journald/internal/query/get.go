@@ -27,6 +27,7 @@ type getCommand struct {
 	cli.GroupReader
 	format    string
 	noHeaders bool
+	departed  bool
 	follow    bool         // --watch
 	from      cli.WhenFlag // events and terms only
 	to        cli.WhenFlag // events and terms only
@@ -64,6 +65,7 @@ func newGet(r *cli.Remote) *cobra.Command {
 		"continue with changes until interrupted; events end at --to or --limit")
 	cli.AddAtFlag(c, &g.At)
 	c.Flags().BoolVar(&g.Ended, "ended", false, "leaders: also the elections that have ended")
+	c.Flags().BoolVar(&g.departed, "departed", false, "candidates: also those that have left or were replaced")
 	c.Flags().Var(&g.from, "from", "events, terms: since `WHEN`: "+cli.WhenForms)
 	c.Flags().Var(&g.to, "to", "events, terms: until `WHEN`, inclusive")
 	c.Flags().StringVar(&g.kind, "kind", "", "events: only this `KIND`")
@@ -160,6 +162,9 @@ func (g *getCommand) run(ctx context.Context, resource, name string) error {
 	if len(l.Rows) == 0 {
 		fmt.Fprintln(g.Err, l.EmptyText)
 	}
+	if l.Footnote != "" {
+		fmt.Fprintln(g.Err, l.Footnote)
+	}
 	noteChangeInSecond(ctx, g.Remote, &g.At.WhenFlag, group, component)
 	return nil
 }
@@ -244,6 +249,7 @@ func (g *getCommand) leaderColumns(now time.Time) []cli.Column[leaderRow] {
 		{Header: "YIELD", Wide: true, Cell: func(r *leaderRow) string {
 			return cli.OrDash(yieldText(&r.ComponentRow))
 		}},
+		{Header: "AVAILABILITY", Cell: func(r *leaderRow) string { return cli.OrDash(string(r.Availability)) }},
 	}
 }
 
@@ -325,7 +331,8 @@ func groupColumns() []cli.Column[api.GroupRow] {
 			return strconv.Itoa(countConfirmed(r))
 		}},
 		{Header: "CANDIDATES", Cell: func(r *api.GroupRow) string {
-			return strconv.Itoa(len(r.Candidates))
+			living, _ := api.Living(r.Candidates)
+			return strconv.Itoa(len(living))
 		}},
 		{Header: "PAUSED", Cell: func(r *api.GroupRow) string { return cli.YesNo(r.Paused) }},
 		{Header: "ALERTS", Cell: func(r *api.GroupRow) string { return strconv.Itoa(countAlerts(r)) }},
@@ -380,10 +387,17 @@ func (g *getCommand) listCandidates(ctx context.Context, group, component string
 		}
 	}
 
+	departed := 0
+	if (g.format == "table" || g.format == "wide") && !g.departed && !g.follow {
+		rows, departed = api.Living(rows)
+	}
 	l := cli.NewListing(rows, candidateColumns(), func(k *api.CandidateRow) string {
 		return k.Group + "/" + k.Name
 	})
 	l.EmptyText = "No candidate has joined."
+	if departed > 0 {
+		l.EmptyText, l.Footnote = "No candidate is left.", "--departed also lists "+cli.Plural(departed, "departed candidate")+"."
+	}
 	return l, nil
 }
 
