@@ -232,7 +232,7 @@ func TestWriterEndsWithItsForgottenGroup(t *testing.T) {
 	core.opts.Leaders = true
 	h.forgetAfterAnHour(core)
 	h.report("rest", &journal.Grant{Candidate: "jm-1", Session: "S1"})
-	h.report("rest", &journal.Revoke{Session: "S1", Reason: "shutdown"})
+	h.report("rest", &journal.Revoke{Session: "S1", Reason: "finished"})
 	for range 3 {
 		h.advance(time.Hour)
 	}
@@ -285,7 +285,7 @@ func TestWriterRecordsNothingForAForgottenGroup(t *testing.T) {
 	core := h.start(settings(configMap("cm")))
 	h.forgetAfterAnHour(core)
 	h.confirm("rest", "S1", "http://a")
-	h.report("rest", &journal.Revoke{Session: "S1", Reason: "shutdown"})
+	h.report("rest", &journal.Revoke{Session: "S1", Reason: "finished"})
 	core.Configure(Settings{Defaults: policy.Default()})
 	for range 4 {
 		h.advance(time.Hour)

@@ -154,7 +154,7 @@ steps:
   - grant:    {component: rest, candidate: jm-1, session: S1}
   - confirm:  {component: rest, session: S1, address: "http://jm-1"}
   - advance:  1m
-  - withdraw: {component: rest, session: S1, reason: it ends}
+  - withdraw: {component: rest, session: S1, reason: it ends, ends: true}
   - revoke:   {component: rest, session: S1, reason: lost}
   - leave:    {candidate: jm-1}
   - advance:  1m

@@ -64,7 +64,7 @@ func TestRandomForgettingFollowsTheRules(t *testing.T) {
 				g.line("leave: {candidate: %s, incarnation: %d}", name, g.incarnations[name])
 			}
 			if leader := g.w.component("a").Leader(); leader != nil {
-				g.line("withdraw: {component: a, reason: test}")
+				g.line("withdraw: {component: a, reason: test, ends: true}")
 			}
 			g.line("advance: 90s")
 		}

@@ -246,6 +246,7 @@ func TestLockStories(t *testing.T) {
 				leader.ask()
 			}
 			require.EqualValues(t, 3, moves)
+			reportFor(35*time.Second, s.a, s.b)
 			s.shows("b:1 YieldBlocked")
 		},
 		"an unhealthy leader stays until its standby is heard again": func(t *testing.T, s *lockStory) {
@@ -253,7 +254,7 @@ func TestLockStories(t *testing.T) {
 			virtual.Advance(time.Second)
 			s.a.Unhealthy = "disk full"
 			s.a.ask()
-			reportFor(10*time.Second, s.a)
+			reportFor(45*time.Second, s.a)
 			s.shows("a:1 YieldBlocked")
 			s.b.ask()
 			virtual.Advance(time.Second)
@@ -286,7 +287,7 @@ func TestLockStories(t *testing.T) {
 			s.a.resign()
 			s.b.resign()
 			virtual.Advance(time.Minute)
-			s.shows("nobody NoSuccessor")
+			s.shows("nobody NoLeader")
 		},
 		"the lock of a job may stay free": func(_ *testing.T, s *lockStory) {
 			s.a.resign()

@@ -130,7 +130,7 @@ func TestPages(t *testing.T) {
 
 func TestPageNamesTheCauseAndTheCommand(t *testing.T) {
 	for lines, want := range map[string]string{
-		aReports + aStops:                    "nobody has taken over from a; see `journald why g/web`, or run `journald forget g/web --reason TEXT`",
+		aReports + aStops:                    "a has no successor; see `journald why g/web`, or run `journald forget g/web --reason TEXT`",
 		aIsElected + "exclude b; leave a; ":  "bars b until `journald include g b --reason TEXT`",
 		aIsElected + "pause; leave a; ":      "paused until `journald resume g --reason TEXT`",
 		aLeads + "exclude b; health a fail;": "bars b until `journald include g b --reason TEXT`",

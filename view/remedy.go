@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -49,18 +50,18 @@ func (d *decider) whyNobodyLeads() string {
 	switch last := c.LastEndedTerm(); {
 	case cause != "":
 		return cause + "; see `journald why " + d.subject() + "`"
-	case c.handoverState().Failures.IsLoop(), c.Term != nil && c.Term.Ready == "false":
+	case c.handoverState().Failures.IsLoop(), c.vacancy().End == journal.EndFailed, c.Term != nil && c.Term.Ready == "false": // it is named already
 		return d.nextSteps()
 	case c.Term != nil && !c.Term.Confirmed:
 		cause = c.Term.Candidate + " has won, but has not confirmed"
 	case w.IsWanted:
 		cause = truncate(w.Name) + " still asks for a pod"
 	case c.Term != nil:
-		cause = "nobody has taken over from " + c.Term.Candidate
+		cause = c.Term.Candidate + " has no successor"
 	case last != nil:
-		cause = "nobody has taken over from " + last.Candidate
+		cause = last.Candidate + " has no successor"
 	default:
-		cause = "nobody has won the election yet"
+		cause = "no candidate has won yet"
 	}
 	return cause + "; " + d.nextSteps()
 }

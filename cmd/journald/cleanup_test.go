@@ -25,7 +25,7 @@ func TestCleanupNeedsEvidence(t *testing.T) {
 		flinkRest = jobEnds + "; a publish revoke G/dispatcher session=1 reason=shutdown"
 	)
 	cases := []struct{ name, component, lines, want string }{
-		{"a stop", "web", stops, "nobody"},
+		{"a stop", "web", stops, "a:80"},
 		{"a service that has finished", "web", "a leads G/web 1; a publish revoke G/web session=1 reason=finished", "nobody"},
 		{"a service that ends its election", "web", "a leads G/web 1; a publish withdraw G/web session=1 ends=true reason=done", "nobody"},
 		{"an operator's plain withdraw", "web", stops + "; alice publish withdraw G/web actor=alice reason=x", "nobody"},
@@ -61,7 +61,7 @@ func TestCleanupNeedsEvidence(t *testing.T) {
 		require.Equal(t, "nobody", shownIn(objects[0], "web"))
 		require.Contains(t, r.try("alice forget g0 --all").err, "No election is left")
 		r.play("wait 15s")
-		require.Equal(t, "no object", shownIn(objects[0], "web"), "an election that had ended by itself")
+		require.Equal(t, "no object", shownIn(objects[0], "web"), "a service that had stopped")
 		r.play("alice forget g0/web; wait 1s")
 		require.Equal(t, "no object", shownIn(objects[0], "web"), "after a second order")
 	})

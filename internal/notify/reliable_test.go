@@ -118,6 +118,7 @@ func TestAllClearCoversAWholeCrashLoop(t *testing.T) {
 		hook.accepted(1)
 		crash("web-3")
 		i.elect("demo", "web-4")
+		virtual.Advance(time.Minute)
 
 		resolved := hook.accepted(2)[1]
 		require.GreaterOrEqual(t, resolved.Downtime, 2.0)

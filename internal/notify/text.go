@@ -71,7 +71,7 @@ func (n *notification) explain(a *why.Answer) {
 	}
 	a.Points = slices.DeleteFunc(a.Points, func(p why.Point) bool {
 		switch {
-		case p.About == "previous" && a.Cause != nil && a.Cause.Name == "failed" && strings.HasSuffix(n.Reason, a.Cause.Says):
+		case p.About == "previous" && a.Cause != nil && a.Cause.Name == "failed" && strings.Contains(n.Reason, a.Cause.Says):
 			return true // it would repeat the headline
 		case n.Alert == noLeader && p.About == "leader":
 			return len(p.Records) == 0 // it only says that nobody leads

@@ -20,13 +20,13 @@ func after(t *testing.T, lines string) *story {
 
 // Rule CrashLoop.
 func TestCrashLoopEndsWithALeaderThatWorks(t *testing.T) {
-	const external = "grant a S1; confirm; revoke failed; grant b S2; confirm; revoke failed; "
+	const external = "grant z S0; confirm; revoke failed; grant a S1; confirm; revoke failed; grant b S2; confirm; revoke failed; "
 	for lines, want := range map[string]int{
-		external + "grant c S3 follows=*; confirm":                                                  2,
-		external + "wait 3s; join c; grant c S3; confirm":                                           2,
+		external + "grant c S3 follows=*; confirm":                                                  3,
+		external + "wait 3s; join c; grant c S3; confirm":                                           3,
 		external + "join c; grant c S3; confirm; wait 1s; leave c":                                  0,
 		external + "join c; grant c S3; confirm; wait 1s; leave c; wait 1s; join c":                 0,
-		"policy managed; join a; decide; " + strings.Repeat("confirm; release failed; decide; ", 2): 0,
+		"policy managed; join a; decide; " + strings.Repeat("confirm; release failed; decide; ", 3): 0,
 	} {
 		terms, _ := tracker.CrashLoopBefore(after(t, lines).reader().Component)
 		require.Equal(t, want, terms, lines)

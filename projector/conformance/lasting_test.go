@@ -31,7 +31,7 @@ func TestNightInZooKeeper(t *testing.T) {
 			_, err := z.admin.Create(name, nil, 0, append(gozk.DigestACL(gozk.PermAll, "journald", "first"), gozk.WorldACL(gozk.PermRead)...))
 			require.NoError(t, err)
 		}
-		s := start(shortGoodbye{z})
+		s := start(impatient{z})
 		s.leadsWithoutItsAgent()
 		s.stopsForTheNight(func() (awaitChange func()) {
 			_, _, changes, err := z.admin.ChildrenW(latch)
@@ -53,7 +53,7 @@ func TestNightInZooKeeper(t *testing.T) {
 func TestNightInKubernetes(t *testing.T) {
 	eachSize(t, func(t *testing.T, start func(backend) *site) {
 		k := newKubernetes(t)
-		s := start(shortGoodbye{k})
+		s := start(impatient{k})
 		s.leadsWithoutItsAgent()
 		s.stopsForTheNight(func() (awaitChange func()) {
 			url := k.server.Config.Host + path.Dir(lease) + "?watch=true&timeoutSeconds=300&fieldSelector=metadata.name=shop-web"
@@ -75,17 +75,18 @@ func TestNightInKubernetes(t *testing.T) {
 		s.awaitFinding("TargetFailing")
 		s.isForgotten()
 		s.awaitComponent("web", "pages no more", func(c *view.Component) bool {
-			return !slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return view.IsCritical(a.Name) })
+			return !pages(c)
 		})
 	})
 }
 
-// shortGoodbye ends an election 20 s after an orderly stop.
-type shortGoodbye struct{ backend }
+// impatient pages soon after a stop.
+type impatient struct{ backend }
 
-func (b shortGoodbye) configure(c *config.Config) {
+func (b impatient) configure(c *config.Config) {
 	b.backend.configure(c)
 	p := &c.Groups[0].Policy
+	p.LeaderlessAfter = policy.Duration(2 * time.Second)
 	p.Health.StaleAfter, p.Health.Period, p.Lease.RenewEvery = policy.Duration(2*time.Second), policy.Duration(time.Second), policy.Duration(time.Second/2)
 }
 
@@ -101,7 +102,7 @@ func (s *site) shutDown(component string) {
 		`{"kind": "revoke", "group": "shop", "component": %q, "session": "01234567-89ab-4def-8edc-%012d", "reason": "shutdown"}`, component, s.term))
 }
 
-// leadsWithoutItsAgent stops a real agent for longer than it takes the election of another, stopped service to end.
+// leadsWithoutItsAgent stops a real agent for longer than it takes another, stopped service to page.
 func (s *site) leadsWithoutItsAgent() {
 	token, file := filepath.Join(s.TempDir(), "token"), filepath.Join(s.TempDir(), "agent.yaml")
 	require.NoError(s, os.WriteFile(token, []byte(s.token), 0o600))
@@ -118,10 +119,14 @@ func (s *site) leadsWithoutItsAgent() {
 
 	s.begin("job-0")
 	s.shutDown("job-0")
-	s.awaitComponent("job-0", "has ended", func(c *view.Component) bool { return c.HasEnded() && isPushed(c) })
+	s.awaitComponent("job-0", "pages", func(c *view.Component) bool { return pages(c) && isPushed(c) })
 	for _, content := range s.backend.contents() {
 		require.Contains(s, content, s.address())
 	}
+}
+
+func pages(c *view.Component) bool {
+	return slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return view.IsCritical(a.Name) })
 }
 
 func isPushed(c *view.Component) bool {
@@ -131,7 +136,7 @@ func isPushed(c *view.Component) bool {
 // stopsForTheNight has no leader for longer than it takes to delete the objects of another, forgotten service.
 func (s *site) stopsForTheNight(watch func() (awaitChange func())) {
 	s.shutDown("web")
-	s.awaitComponent("web", "has ended", func(c *view.Component) bool { return c.HasEnded() && isPushed(c) })
+	s.awaitComponent("web", "pages", func(c *view.Component) bool { return pages(c) && isPushed(c) })
 	awaitChange := watch()
 	s.command("forget", "shop/job-0")
 	targets := s.configs[0].Settings.Groups[0].Targets

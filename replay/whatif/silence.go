@@ -4,11 +4,12 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
-// noteSilence notes the start or the end of a silence, if a decision in the journal shows one.
+// noteSilence notes the start or the end of a silence, if a decision or a note in the journal shows one.
 func (s *simulation) noteSilence(g *view.Group, e *journal.Event) {
 	var leader view.Holder
 	if c := g.Components[e.Component]; c != nil && c.Term != nil {
@@ -27,7 +28,15 @@ func (s *simulation) noteSilence(g *view.Group, e *journal.Event) {
 			begin(leader, d.Proven)
 		}
 	case *journal.Clear:
-		if d.Name == "LeaderSilent" && feature.SignsOfLife.In(s.view.Rules()) {
+		if d.Led || (d.Name == "LeaderSilent" && feature.SignsOfLife.In(s.view.Rules()) && !feature.WantedLeaders.In(s.view.Rules())) {
+			s.endSilence(leader)
+		}
+	case *journal.Watch:
+		switch {
+		case watchkind.Of(d) != watchkind.UnknownLeader || d.Sequence == 0:
+		case d.Until.IsZero():
+			begin(leader, d.Since)
+		default:
 			s.endSilence(leader)
 		}
 	}

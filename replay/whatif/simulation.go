@@ -170,13 +170,13 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 
 	g := s.view.Group(r.Event.Group)
 	s.noteGrant(g, &r.Event)
+	if applied && g != nil {
+		s.noteSilence(g, &r.Event)
+	}
 	switch d := r.Event.Data.(type) {
 	case *journal.Policy:
 		return s.adaptPolicy(r, d)
 	case *journal.Stale, *journal.Alert, *journal.Clear:
-		if applied && g != nil {
-			s.noteSilence(g, &r.Event)
-		}
 		return nil, nil
 	case *journal.Yield:
 		if applied {

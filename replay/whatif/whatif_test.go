@@ -78,7 +78,7 @@ func TestLowerFailureThreshold(t *testing.T) {
 	r := simulate(t, records, func(p *policy.Policy) { p.Health.FailureThreshold = 2 })
 	require.Len(t, r.Components, 1)
 	c := r.Components[0]
-	require.Len(t, c.Differences, 1, describeDifferences(r))
+	require.Len(t, c.Differences, 2, describeDifferences(r)) // the yield, and the page since it is ignored
 	was, would := c.Differences[0].Was, c.Differences[0].Would
 	require.Equal(t, "jm-1", was.Subject)
 	require.Equal(t, "jm-2", would.To)
@@ -87,7 +87,7 @@ func TestLowerFailureThreshold(t *testing.T) {
 	require.Equal(t, whatif.Count{Recorded: 1, Was: 1, Would: 1}, c.Counts["yield"])
 
 	r = simulate(t, records, func(p *policy.Policy) { p.Health.FailureThreshold = 4 })
-	require.Len(t, describeDifferences(r), 1)
+	require.Len(t, describeDifferences(r), 2)
 	require.Contains(t, describeDifferences(r)[0], "rest: yield jm-1 jm-2 at ")
 	require.Contains(t, describeDifferences(r)[0], "-> nothing")
 }
@@ -103,7 +103,7 @@ func TestLowerMaxYields(t *testing.T) {
   - health: {candidate: jm-2, status: fail}
   - health: {candidate: jm-2, status: fail}
   - health: {candidate: jm-2, status: fail}
-  - advance: 1s
+  - advance: 31s
 `
 	r := simulate(t, runScenario(t, text), func(p *policy.Policy) { p.Health.MaxYields = 1 })
 	lines := strings.Join(describeDifferences(r), "\n")
@@ -222,7 +222,10 @@ func TestSimulationMatchesRecordedDecisions(t *testing.T) {
 }
 
 func TestShorterLeaderlessAfter(t *testing.T) {
-	records := runScenario(t, failingLeader+`
+	records := runScenario(t, `
+steps:
+  - grant: {component: rest, candidate: jm-1, session: S1}
+  - confirm: {component: rest, session: S1, address: jm-1}
   - revoke: {component: rest, session: S1, reason: lost}
   - advance: 2m
   - grant: {component: rest, candidate: jm-2, session: S2}
@@ -306,7 +309,7 @@ func TestClearedEntryIsNoLeader(t *testing.T) {
   - revoke: {component: rest, session: S1, reason: lost}
   - leave: {candidate: jm-1}
   - leave: {candidate: jm-2}
-  - withdraw: {component: rest, session: S1, reason: over}
+  - withdraw: {component: rest, session: S1, reason: over, ends: true}
   - advance: 2m
   - grant: {component: rest, candidate: jm-2, session: S2}
   - advance: 1s
@@ -418,6 +421,6 @@ steps:
   - advance: 1h
   - grant: {component: c, candidate: b, session: S2, observed: 1m}
 `), func(p *policy.Policy) { p.LeaderlessAfter = policy.Duration(time.Second) })
-	require.Len(t, report.Components, 1)
-	require.EqualValues(t, 10*time.Second, report.Components[0].Leaderless.Would)
+	require.Len(t, report.Components, 2) // the first is the group, with its page for the observer
+	require.EqualValues(t, 10*time.Second, report.Components[1].Leaderless.Would)
 }

@@ -129,7 +129,6 @@ func explainCases() []explainCase {
 			"previous: It is the first leader in the journal.",
 			"shown: Clients get the address jm-1:1.",
 			"hold: jm-1 should have stepped down at 2026-01-01T00:00:00Z because it was unhealthy (the check disk failed: disk full), but keeps leading: no healthy standby can take over.",
-			"alert: The alert YieldBlocked has been firing since 2026-01-01T00:00:00Z: no healthy standby can take over.",
 		}},
 		{"told to yield once somebody is fit", withLeader + fitTooLate, "", []string{
 			"leader: jm-1 has led since 2026-01-01T00:00:00Z.",
@@ -172,6 +171,7 @@ steps:
 			"previous: It is the first leader in the journal.",
 			"shown: Clients get the address jm-1:1.",
 			"yield: jm-1 was told to step down for jm-2 at 2026-01-01T00:00:00Z: it was unhealthy (the check disk failed: disk full).",
+			"alert: The alert LeaderUnhealthy has been firing since 2026-01-01T00:00:30Z: jm-1 is unhealthy: disk failed 3 times in a row: disk full; it has not obeyed the order to step down; see `journald describe g/rest`.",
 			"alert: The alert YieldIgnored has been firing since 2026-01-01T00:01:15Z: jm-1 was told to step down at 2026-01-01T00:00:00Z and still leads. Look at its log and, if it has an agent, at the onYield hook. A new transfer replaces the order.",
 		}},
 		{"paused", withLeader + `  - pause:   {actor: bob, reason: change window}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"text/template"
 
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
@@ -35,12 +36,18 @@ func TestGeneratedAlerts(t *testing.T) {
 	b := newReference(source, "# Alerts\n\nThe cause and the remedy of each [rule for Prometheus](../../"+source+").\n")
 	for _, group := range file.Groups {
 		for _, r := range group.Rules {
+			if r.Alert == "" {
+				continue // a recording rule
+			}
 			require.NotEmpty(t, r.Annotations["description"], r.Alert)
 			fmt.Fprintf(b, "\n## %s\n\n%s (%s).\n\n%s\n", r.Alert, r.Annotations["summary"], r.Labels["severity"], r.Annotations["description"])
 		}
 	}
-	label := regexp.MustCompile(`{{ \$labels\.(\w+) }}`)
-	docpage.CheckGeneratedFile(t, root+"docs/reference/alerts.md", label.ReplaceAllStringFunc(b.String(), func(match string) string {
-		return strings.ToUpper(label.FindStringSubmatch(match)[1])
-	}))
+	labels := map[string]string{}
+	for _, match := range regexp.MustCompile(`\$labels\.(\w+)`).FindAllStringSubmatch(b.String(), -1) {
+		labels[match[1]] = strings.ToUpper(match[1])
+	}
+	var page strings.Builder
+	require.NoError(t, template.Must(template.New("").Parse("{{$labels := .}}{{$value := 1.0}}"+b.String())).Execute(&page, labels))
+	docpage.CheckGeneratedFile(t, root+"docs/reference/alerts.md", page.String())
 }

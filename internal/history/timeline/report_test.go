@@ -139,7 +139,7 @@ func TestReportAgreesWithReplayOnAGeneratedJournal(t *testing.T) {
 	report := requireAgreement(t, generated(t), 13)
 	require.Len(t, report.Components, 4)
 	require.True(t, slices.IsSortedFunc(report.Components, func(a, b api.ComponentReport) int {
-		return cmp.Compare(*a.Availability, *b.Availability)
+		return cmp.Compare((a.Led-a.Unhealthy)/(a.Led+a.Downtime), (b.Led-b.Unhealthy)/(b.Led+b.Downtime))
 	}))
 }
 

@@ -124,7 +124,7 @@ func (m *Model) join(d *journal.Join) string {
 		return "stale"
 	}
 	for _, name := range d.Components {
-		m.component(name).hasEnded, m.component(name).isContended = false, true
+		m.component(name).reopen()
 	}
 	if k.joinSequence == 0 || (k.absence.Departed && k.absence.silence.sequence > k.lastReportSequence) {
 		k.joinedAt = m.now

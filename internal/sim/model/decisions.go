@@ -184,6 +184,9 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 		"YieldIgnored":       false,
 	}
 	m.wantPages(c, want)
+	if c.hasEnded {
+		want["OrderDropped"], want["LeaderFlapping"], want["OverlappingTerms"] = false, false, false
+	}
 	t := c.term
 	if t == nil {
 		return alertChanges(c.alerts, want)
@@ -199,7 +202,7 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 	}
 
 	want["YieldIgnored"] = m.needsYieldIgnoredAlert(c)
-	want["GrantedUnconfirmed"] = !t.confirmed && m.hasTimedOut(t.beganAt, m.policy.ConfirmWithin)
+	want["GrantedUnconfirmed"] = !t.confirmed && !c.hasEnded && m.hasTimedOut(t.beganAt, m.policy.ConfirmWithin)
 	return append(due, alertChanges(c.alerts, want)...)
 }
 

@@ -36,7 +36,7 @@ func (m *Model) isHeld(t *term) bool {
 }
 
 func (m *Model) needsLeader(c *component) bool {
-	return !c.hasEnded && (c.epoch() != 0 || c.isContended)
+	return !c.hasEnded && c.isContended
 }
 
 // noteLapse dates the downtime by the holder's last renewal.

@@ -114,7 +114,13 @@ func (m *Model) strikeSortKey(k *candidate) uint64 {
 // failingNames returns the candidates that the alert CandidateFailing must name.
 func (m *Model) failingNames() []string {
 	names := slices.Sorted(maps.Keys(m.candidates))
-	return slices.DeleteFunc(names, func(name string) bool { return !m.keepsFailing(m.candidates[name], m.now) })
+	return slices.DeleteFunc(names, func(name string) bool {
+		k := m.candidates[name]
+		isInUse := func(component string) bool {
+			return m.components[component] != nil && !m.components[component].hasEnded
+		}
+		return !m.keepsFailing(k, m.now) || !slices.ContainsFunc(k.components, isInUse)
+	})
 }
 
 func (m *Model) needsCandidateFailingAlert() bool {

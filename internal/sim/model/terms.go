@@ -70,7 +70,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		m.lastContact[t.Process] = m.now // the first term begins with a full lease
 	}
 
-	c.hasEnded = false
+	c.reopen()
 	m.beginTrial(k)
 	c.transfer = nil
 	c.term = t
@@ -86,6 +86,14 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		m.confirm(c, kept)
 	}
 	return "applied"
+}
+
+// reopen is called when somebody contends for the component.
+func (c *component) reopen() {
+	if c.hasEnded {
+		c.termStarts = c.termStarts[max(len(c.termStarts)-1, 0):]
+	}
+	c.hasEnded, c.isContended = false, true
 }
 
 // forcedSuccessor returns the candidate that an operator has forced to be the
@@ -242,7 +250,7 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 		return "stale"
 	}
 	if c.intent = nil; d.Ends && !c.hasEnded {
-		c.hasEnded, c.failures = true, nil
+		c.hasEnded, c.failures, c.loss = true, nil, loss{}
 	}
 	if t := c.term; t != nil {
 		delete(c.keptConfirms, [2]string{t.session, t.Candidate})

@@ -56,21 +56,22 @@ func (l *Life) Play() {
 		repair()
 		l.AwaitWell()
 	})
-	l.Episode("scale to zero", func() {
+	l.outage("scale to zero", func() {
 		l.stop(l.standby())
 		l.stop(l.leader())
-		l.awaitAlert(warning, "NoSuccessor")
+		l.awaitAlert(critical, "NoLeader")
 	})
 	l.Episode("scale up", l.startAlone)
-	l.outage("uninstall without a goodbye", func() {
+	l.outage("uninstall by SIGKILL", func() {
 		l.killAll()
 		l.Run("forget", l.group, "--all")
 		l.awaitNoFindings()
 	})
 	l.Episode("reinstall", l.startAlone)
-	l.Episode("uninstall with a goodbye", func() {
+	l.outage("clean uninstall", func() {
 		l.stop(l.leader())
-		l.awaitAlert(warning, "NoSuccessor")
+		l.awaitAlert(critical, "NoLeader")
+		l.Run("forget", l.group, "--all")
 		l.awaitNoFindings()
 	})
 	l.judge()
