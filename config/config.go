@@ -27,6 +27,8 @@ type Config struct {
 	Instance string `json:"instance"`
 	// Insecure allows access from other hosts without authentication.
 	Insecure bool `json:"insecure"`
+	// Profiling lets admins take Go's profiles of this instance at /debug/pprof/.
+	Profiling bool `json:"profiling,omitzero"`
 	// Hosts are further names that requests on a loopback address may have.
 	Hosts      []string   `json:"hosts"`
 	TLS        ServerTLS  `json:"tls"`

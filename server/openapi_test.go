@@ -140,6 +140,7 @@ func TestAnswersConformToOpenAPI(t *testing.T) {
 		{"POST", component + "/lock", "/v1/groups/own/components/web/lock", `{"candidate":"b","incarnation":"1"}`, 200},
 		{"POST", "/v1/groups/{group}/locks", "/v1/groups/own/locks", `{"candidate":"c","incarnation":"1","locks":{"web":{},"api":{"session":"s","address":"c:80"}}}`, 200},
 		{"POST", component + "/resign", "/v1/groups/new/components/web/resign", `{"candidate":"a","incarnation":"1"}`, 200},
+		{"GET", "/debug/pprof/{name}", "/debug/pprof/heap", "", 404},
 		{"POST", "/-/reload", "/-/reload", "", 409},
 	} {
 		a := h.do(c.method, c.target, "", c.body)

@@ -101,6 +101,7 @@ func (s *Server) routes() []route {
 		{"OPTIONS", "/readyz", answerOptionsLikeGet(s.readyz), requiredRight{}},
 		{"GET", "/metrics", s.metrics, requiredRight{access.Read, wholeJournal}},
 		{"GET", "/openapi.json", s.openAPI, requiredRight{}},
+		{"GET", "/debug/pprof/{name}", s.getProfile, requiredRight{access.Admin, wholeJournal}},
 		{"POST", "/-/reload", s.reload, requiredRight{access.Admin, wholeJournal}},
 
 		// The web page.

@@ -72,6 +72,7 @@ type Options struct {
 	Seals     Seals     // if nil, there are no checkpoints or proofs
 	Key       *seal.Key // signs exports; if nil, they are unsigned
 	Metrics   *Metrics
+	Profiling bool                // serves /debug/pprof/ to admins
 	Gatherer  prometheus.Gatherer // metrics for /metrics
 	Logger    *slog.Logger
 

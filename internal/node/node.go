@@ -361,6 +361,7 @@ func (n *Node) newServer(
 		Alive:          n.heartbeats,
 		Metrics:        metrics,
 		Gatherer:       registry,
+		Profiling:      n.effective.Profiling,
 		Size:           n.size,
 		ConfirmedEnd:   n.confirmedEnd,
 		Durability:     n.durability,
