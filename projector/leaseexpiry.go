@@ -52,8 +52,8 @@ func (l *leaseTracker) checkExpiry(
 	case overdue:
 		lapsesAt = now.Add(end - at)
 		delete(l.liveness.Lapsed, lease.holder) // a renewal may have changed the time
-	case lease.renewalCutoff != nil:
-		lapsesAt = now.Add(lease.renewalCutoff.lastRenewal + l.duration(g, lease) - at)
+	case lease.fence.newest() != nil:
+		lapsesAt = now.Add(lease.fence.newest().lastRenewal + l.duration(g, lease) - at)
 	}
 	lapsed := lease.expired || overdue || l.hasLostHeartbeatKey(lease)
 	l.setLivenessTime(l.liveness.Lapsed, lease, lapsed, lapsesAt)
@@ -95,7 +95,7 @@ func (l *leaseTracker) isReleaseOverdue(
 ) bool {
 	for _, c := range g.LedBy(lease.holder.Candidate) {
 		t := c.Term
-		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.isRenewalBlocked(t.Epoch) {
+		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.fence.covers(t.Epoch) {
 			continue
 		}
 		left := t.Yield.Since.Add(g.ReleaseWithin(t)).Sub(now)
@@ -110,10 +110,10 @@ func (l *leaseTracker) isReleaseOverdue(
 // requestExpiry requests a tombstone for an incarnation that holds a term.
 func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 	epoch := l.newestEpoch(lease)
-	if epoch == 0 || lease.isRenewalBlocked(epoch) {
+	if epoch == 0 || lease.fence.covers(epoch) {
 		return // there is no term left to end
 	}
-	if lease.pendingExpiry != nil || lease.awaitsNewerHeartbeat {
+	if lease.fence.requested != nil || lease.fence.isRefused {
 		return // the previous attempt is not resolved yet
 	}
 
@@ -122,10 +122,10 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 		// A newer incarnation has the key already. A tombstone would
 		// end its lease instead.
 		lastRenewal := lease.renewedAt
-		if lease.renewalCutoff != nil {
-			lastRenewal = max(lastRenewal, lease.renewalCutoff.lastRenewal)
+		if lease.fence.newest() != nil {
+			lastRenewal = max(lastRenewal, lease.fence.newest().lastRenewal)
 		}
-		lease.setRenewalCutoff(renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
+		lease.fence.cutoffs = append(lease.fence.cutoffs, renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
 		return
 	}
 	if !lease.expired && h.Incarnation != lease.holder.Incarnation {
@@ -136,13 +136,13 @@ func (l *leaseTracker) requestExpiry(g *view.Group, lease *candidateLease) {
 		return
 	}
 
-	lease.pendingExpiry = &Expiry{
+	lease.fence.requested = &Expiry{
 		Holder:   lease.holder,
 		Revision: h.Revision,
 		Until:    l.view.Sequence(),
 		Lease:    l.duration(g, lease),
 	}
-	l.expiries = append(l.expiries, *lease.pendingExpiry)
+	l.expiries = append(l.expiries, *lease.fence.requested)
 }
 
 // isFromNewerIncarnation reports whether a heartbeat is from a newer
@@ -159,10 +159,10 @@ func isFromNewerIncarnation(g *view.Group, lease *candidateLease, h Heartbeat) b
 func (l *leaseTracker) handleTombstoneResult(e Expiry, written bool) {
 	key := candidateKey{e.Holder.Group, e.Holder.Candidate}
 	for _, lease := range l.leases[key] {
-		if lease.pendingExpiry == nil || *lease.pendingExpiry != e {
+		if lease.fence.requested == nil || *lease.fence.requested != e {
 			continue
 		}
-		lease.pendingExpiry = nil
+		lease.fence.requested = nil
 		if written {
 			// The tombstone has replaced the last renewal.
 			l.blockRenewals(lease, renewalCutoff{upToEpoch: e.Until, lastRenewal: lease.renewedAt})
@@ -171,7 +171,7 @@ func (l *leaseTracker) handleTombstoneResult(e Expiry, written bool) {
 
 		// The key has a newer revision. Until the watch delivers it, another
 		// tombstone would be refused too.
-		lease.awaitsNewerHeartbeat = l.heartbeats[key].Revision == e.Revision
+		lease.fence.isRefused = l.heartbeats[key].Revision == e.Revision
 		l.checkSoon(lease)
 	}
 }
@@ -181,12 +181,13 @@ func (l *leaseTracker) handleTombstoneResult(e Expiry, written bool) {
 func (l *leaseTracker) endUnrenewableTerms(
 	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
 ) {
-	lease.earlierRenewalCutoffs = slices.DeleteFunc(lease.earlierRenewalCutoffs, func(c renewalCutoff) bool {
-		return l.endTerms(g, lease, c, now, at)
-	})
-	if lease.renewalCutoff != nil {
-		l.endTerms(g, lease, *lease.renewalCutoff, now, at)
+	if lease.fence.newest() == nil {
+		return
 	}
+	newest := *lease.fence.newest()
+	lease.fence.cutoffs = slices.DeleteFunc(lease.fence.cutoffs, func(c renewalCutoff) bool {
+		return l.endTerms(g, lease, c, now, at) && c != newest
+	})
 }
 
 // endTerms ends the terms held under a lease that can't be renewed any more,

@@ -1,7 +1,11 @@
 package projector
 
 import (
+	"math"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/indexheap"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Heartbeat is one revision of the key that a candidate keeps rewriting while
@@ -25,6 +29,90 @@ type Heartbeat struct {
 	Until uint64
 }
 
+// candidateLease is the lease of one incarnation that has joined or holds a
+// term. In an external election it only tells whether the process is silent.
+//
+// A holder counts its lease from before it sends a renewal, so it has stopped in time if these invariants hold:
+//
+//  1. renewedAt is never before the holder's last renewal. If one may have been missed, it becomes justNow.
+//  2. Only a cutoff ends a term. One is added only when the holder can't renew any more, because a tombstone or another
+//     incarnation has its key, and its lastRenewal is never before the real one either.
+//  3. At most one tombstone is under way, and a refused one is not repeated before the key's next revision has arrived.
+//  4. Forgetting a fence is safe, since it only makes a term end later. A new watch and a renewing join do that.
+type candidateLease struct {
+	holder view.Holder
+	lastLease
+	signsOfLife
+	fence leaseFence
+
+	queuedForCheck bool          // in leaseTracker.leasesToCheck
+	nextCheckAt    time.Duration // time of the next check, or noDeadline
+
+	indexheap.Position // in leaseTracker.deadlines
+}
+
+// justNow stands for the time of the next check, which replaces it. The tracker
+// is not told the time when it handles a record or the start of a watch.
+const justNow = time.Duration(math.MaxInt64)
+
+func (lease *candidateLease) dateJustNow(at time.Duration) {
+	date := func(t *time.Duration) {
+		if *t == justNow {
+			*t = at
+		}
+	}
+	date(&lease.renewedAt)
+	date(&lease.lastSeen)
+	for i := range lease.fence.cutoffs {
+		date(&lease.fence.cutoffs[i].lastRenewal)
+	}
+}
+
+// lastLease tells for how long the holder may lead.
+type lastLease struct {
+	renewedAt        time.Duration
+	duration         time.Duration // as in that renewal, since the policy may have changed
+	expired          bool          // by the last check
+	ownsHeartbeatKey bool          // this watch has seen a heartbeat of the incarnation
+}
+
+// signsOfLife tell whether the process runs. They decide alerts and the choice of a successor, but never end a term.
+type signsOfLife struct {
+	lastSeen        time.Duration
+	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
+	// heartbeatAtSequence is the same for a heartbeat that a new watch can't merely have repeated.
+	heartbeatAtSequence uint64
+	hasSentHeartbeat    bool // unlike ownsHeartbeatKey, it outlasts the loss of the bucket
+	isMissed            bool // an alert ends with its next heartbeat
+}
+
+// leaseFence is how far the holder has been barred from renewing. It is zero while the holder can renew.
+type leaseFence struct {
+	requested *Expiry         // a tombstone without an answer
+	isRefused bool            // the last one was, and the key's newer revision has not arrived
+	cutoffs   []renewalCutoff // the oldest first; all but the last leave when their terms have ended
+}
+
+// renewalCutoff states that a lease can't be renewed any more. The terms with
+// an epoch up to the sequence end when the last renewal has expired.
+type renewalCutoff struct {
+	upToEpoch   uint64 // newest record when the lease was ended
+	lastRenewal time.Duration
+}
+
+// newest returns the last cutoff, or nil.
+func (f *leaseFence) newest() *renewalCutoff {
+	if len(f.cutoffs) == 0 {
+		return nil
+	}
+	return &f.cutoffs[len(f.cutoffs)-1]
+}
+
+// covers reports whether the lease was ended for the term with this epoch.
+func (f *leaseFence) covers(epoch uint64) bool {
+	return f.newest() != nil && f.newest().upToEpoch >= epoch
+}
+
 // watchStarted starts every lease again, because heartbeats may have been
 // missed or lost. Leases that were ended stay ended.
 func (l *leaseTracker) watchStarted() {
@@ -34,13 +122,8 @@ func (l *leaseTracker) watchStarted() {
 
 	for _, leases := range l.leases {
 		for _, lease := range leases {
-			lease.refreshRenewedAt = true
-			lease.refreshLastSeen = true
+			lease.renewedAt, lease.lastSeen, lease.fence = justNow, justNow, leaseFence{}
 			lease.ownsHeartbeatKey, lease.heardAtSequence = false, 0
-			lease.renewalCutoff = nil
-			lease.earlierRenewalCutoffs = nil
-			lease.pendingExpiry = nil
-			lease.awaitsNewerHeartbeat = false
 			l.checkSoon(lease)
 		}
 	}
@@ -53,7 +136,7 @@ func (l *leaseTracker) resumeAfter(stall time.Duration) {
 		g := l.view.Group(key.group)
 		for _, lease := range leases {
 			if g != nil && !lease.expired && stall >= l.duration(g, lease)/2 {
-				lease.refreshRenewedAt = true
+				lease.renewedAt = justNow
 				l.checkSoon(lease)
 			}
 		}
@@ -88,14 +171,14 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 		} else {
 			l.handleOtherIncarnationHeartbeat(lease, h, previous, at)
 		}
-		lease.awaitsNewerHeartbeat = false
+		lease.fence.isRefused = false
 	}
 }
 
 // handleHolderHeartbeat handles a heartbeat of the incarnation that holds the
 // lease.
 func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat, at time.Duration) {
-	if lease.awaitsNewerHeartbeat || !lease.ownsHeartbeatKey || lease.duration != h.Lease {
+	if lease.fence.isRefused || !lease.ownsHeartbeatKey || lease.duration != h.Lease {
 		// Check the lease again: a refused tombstone can be retried at this
 		// revision, or the lease's duration may have changed.
 		l.checkSoon(lease)
@@ -116,7 +199,7 @@ func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat,
 func (l *leaseTracker) handleOtherIncarnationHeartbeat(
 	lease *candidateLease, h, previous Heartbeat, at time.Duration,
 ) {
-	if lease.awaitsNewerHeartbeat {
+	if lease.fence.isRefused {
 		l.checkSoon(lease) // a tombstone may be possible now
 	}
 	if !lease.ownsHeartbeatKey {
@@ -127,8 +210,8 @@ func (l *leaseTracker) handleOtherIncarnationHeartbeat(
 	// just now, unless h directly replaces the last revision that was seen.
 	lastRenewal := at
 	followsDirectly := h.Replaces != 0 && h.Replaces == previous.Revision
-	if followsDirectly && !lease.refreshRenewedAt {
-		lastRenewal = lease.renewedAt
+	if followsDirectly {
+		lastRenewal = min(at, lease.renewedAt)
 	}
 	l.blockRenewals(lease, renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
 }
@@ -137,11 +220,7 @@ func (l *leaseTracker) handleOtherIncarnationHeartbeat(
 // expired or the candidate was silent.
 func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 	l.noteHeard(lease)
-	lease.renewedAt = at
-	lease.lastSeen = at
-	lease.refreshRenewedAt = false
-	lease.refreshLastSeen = false
-	lease.expired = false
+	lease.renewedAt, lease.lastSeen, lease.expired = at, at, false
 
 	_, lapsed := l.liveness.Lapsed[lease.holder]
 	_, stale := l.liveness.Stale[lease.holder]
@@ -154,26 +233,11 @@ func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 // earlier cutoff already ends the newest term, it stays, but may get an earlier
 // time.
 func (l *leaseTracker) blockRenewals(lease *candidateLease, c renewalCutoff) {
-	switch {
-	case lease.renewalCutoff != nil && lease.renewalCutoff.upToEpoch == c.upToEpoch:
-		lease.renewalCutoff.lastRenewal = min(lease.renewalCutoff.lastRenewal, c.lastRenewal)
-	case lease.renewalCutoff == nil, !lease.isRenewalBlocked(l.newestEpoch(lease)):
-		lease.setRenewalCutoff(c)
+	switch newest := lease.fence.newest(); {
+	case newest != nil && newest.upToEpoch == c.upToEpoch:
+		newest.lastRenewal = min(newest.lastRenewal, c.lastRenewal)
+	case !lease.fence.covers(l.newestEpoch(lease)):
+		lease.fence.cutoffs = append(lease.fence.cutoffs, c)
 	}
 	l.checkSoon(lease)
-}
-
-// setRenewalCutoff sets the cutoff for the newest term. Older terms keep
-// theirs.
-func (lease *candidateLease) setRenewalCutoff(c renewalCutoff) {
-	if lease.renewalCutoff != nil {
-		lease.earlierRenewalCutoffs = append(lease.earlierRenewalCutoffs, *lease.renewalCutoff)
-	}
-	lease.renewalCutoff = &c
-}
-
-// isRenewalBlocked reports whether the lease was ended for the term with this
-// epoch.
-func (lease *candidateLease) isRenewalBlocked(epoch uint64) bool {
-	return lease.renewalCutoff != nil && lease.renewalCutoff.upToEpoch >= epoch
 }

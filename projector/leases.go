@@ -63,63 +63,8 @@ type receivedHeartbeat struct {
 	receivedAt time.Duration
 }
 
-// candidateLease is the lease of one incarnation that has joined or holds a
-// term. In an external election it only tells whether the process is silent.
-type candidateLease struct {
-	holder view.Holder
-
-	// renewedAt is the time of the last renewal. If no renewal was seen, it
-	// is the latest possible time.
-	renewedAt time.Duration
-
-	// duration is the duration of the lease in the last renewal. The policy
-	// may have changed since.
-	duration time.Duration
-
-	expired          bool          // the lease was not renewed in time
-	lastSeen         time.Duration // time of the last sign of life
-	ownsHeartbeatKey bool          // the key has had a heartbeat of this incarnation
-
-	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
-
-	// heartbeatAtSequence is the same for a heartbeat that a new watch can't merely have repeated.
-	// Unlike ownsHeartbeatKey, hasSentHeartbeat outlasts the loss of the bucket.
-	heartbeatAtSequence uint64
-	hasSentHeartbeat    bool
-	isMissed            bool // an alert ends with its next heartbeat
-
-	renewalCutoff *renewalCutoff // nil while the holder can still renew the lease
-	pendingExpiry *Expiry        // a requested tombstone without an answer
-
-	// earlierRenewalCutoffs records when renewals were blocked for the holder's
-	// older terms, until those terms have ended.
-	earlierRenewalCutoffs []renewalCutoff
-
-	// awaitsNewerHeartbeat is set if a tombstone was refused because the key
-	// has changed. It is reset when the new revision arrives.
-	awaitsNewerHeartbeat bool
-
-	// refreshRenewedAt and refreshLastSeen ask the next update to set renewedAt
-	// and lastSeen to the current time. The tracker is not told the time when
-	// it handles a record or the start of a watch.
-	refreshRenewedAt bool
-	refreshLastSeen  bool
-
-	queuedForCheck bool          // in leaseTracker.leasesToCheck
-	nextCheckAt    time.Duration // time of the next check, or noDeadline
-
-	indexheap.Position // in leaseTracker.deadlines
-}
-
 // noDeadline is the deadline of a lease that needs no check.
 const noDeadline = time.Duration(-1)
-
-// renewalCutoff states that a lease can't be renewed any more. The terms with
-// an epoch up to the sequence end when the last renewal has expired.
-type renewalCutoff struct {
-	upToEpoch   uint64 // newest record when the lease was ended
-	lastRenewal time.Duration
-}
 
 func newLeaseTracker(v *view.View) *leaseTracker {
 	return &leaseTracker{view: v, heartbeats: map[candidateKey]receivedHeartbeat{}}
@@ -190,10 +135,10 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 	}
 
 	lease := &candidateLease{
-		holder:           view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
-		refreshRenewedAt: true,
-		refreshLastSeen:  true,
-		nextCheckAt:      noDeadline,
+		holder:      view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
+		lastLease:   lastLease{renewedAt: justNow},
+		signsOfLife: signsOfLife{lastSeen: justNow},
+		nextCheckAt: noDeadline,
 	}
 	if h, ok := l.heartbeats[key]; ok && h.Incarnation == incarnation {
 		lease.ownsHeartbeatKey, lease.hasSentHeartbeat = true, true
@@ -234,7 +179,9 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// A holder's first term begins with a full lease. Another one
 		// must not prolong the lease of a holder that has crashed.
 		lease := l.holderLease(g, result.Component.Term)
-		lease.refreshRenewedAt = lease.refreshRenewedAt || len(g.LedBy(lease.holder.Candidate)) == 1
+		if len(g.LedBy(lease.holder.Candidate)) == 1 {
+			lease.renewedAt = justNow
+		}
 	case *journal.Yield, *journal.Release:
 		l.holderLease(g, result.Component.Term)
 	case *journal.Stale:
@@ -273,8 +220,10 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 
 	lease := l.leaseOf(g, name, incarnation)
 	l.noteHeard(lease)
-	lease.refreshLastSeen = true
-	lease.refreshRenewedAt = lease.refreshRenewedAt || l.newestEpoch(lease) == 0
+	lease.lastSeen = justNow
+	if l.newestEpoch(lease) == 0 {
+		lease.renewedAt = justNow
+	}
 	l.checkSoon(lease)
 	if _, ended := l.liveness.Ended[lease.holder]; ended || lease.isMissed {
 		lease.isMissed = false
@@ -319,14 +268,6 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 	toCheck := l.leasesToCheck
 	l.leasesToCheck = nil
 	for _, lease := range toCheck {
-		if lease.refreshRenewedAt {
-			lease.renewedAt = at
-		}
-		if lease.refreshLastSeen {
-			lease.lastSeen = at
-		}
-		lease.refreshRenewedAt = false
-		lease.refreshLastSeen = false
 		lease.queuedForCheck = false
 		l.check(lease, now, at)
 	}
@@ -345,6 +286,7 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 // check updates the liveness of one incarnation, and sets the time of its next
 // check. Incarnations that have left are checked too, so that they are removed.
 func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Duration) {
+	lease.dateJustNow(at)
 	lease.nextCheckAt = noDeadline
 	if g := l.view.Group(lease.holder.Group); g != nil && l.mustTrack(g, lease) {
 		l.checkExpiry(g, lease, now, at)

@@ -564,7 +564,7 @@ func TestGrantToPreviousIncarnation(t *testing.T) {
 	h.put(Heartbeat{Candidate: "k1", Incarnation: "2"})
 	h.health("k1", "pass", 1)
 	// As if the grant had been folded later.
-	core.leases.leases[candidateKey{"g", "k1"}][0].renewalCutoff.upToEpoch = 0
+	core.leases.leases[candidateKey{"g", "k1"}][0].fence.newest().upToEpoch = 0
 	h.advance(leaseDuration)
 	h.advance(leaseDuration)
 	h.renew("k2")

@@ -5,8 +5,8 @@ package projector
 // join is either stored before it or void. So a term that is open after the join
 // is safe for a lease, whatever tombstones were lost.
 func (l *leaseTracker) restartLease(lease *candidateLease) {
-	lease.refreshRenewedAt = true
-	lease.renewalCutoff, lease.earlierRenewalCutoffs, lease.pendingExpiry = nil, nil, nil
+	lease.renewedAt = justNow
+	lease.fence.cutoffs, lease.fence.requested = nil, nil
 	delete(l.liveness.Ended, lease.holder)
 	l.checkSoon(lease)
 }
@@ -15,6 +15,6 @@ func (l *leaseTracker) restartLease(lease *candidateLease) {
 // one's heartbeat. The watch may report that heartbeat only after the join.
 func (l *leaseTracker) keyRegained(lease *candidateLease) {
 	if g := l.view.Group(lease.holder.Group); g != nil && hasJoined(g, lease.holder.Candidate, lease.holder.Incarnation) {
-		lease.renewalCutoff, lease.earlierRenewalCutoffs = nil, nil
+		lease.fence.cutoffs = nil
 	}
 }
