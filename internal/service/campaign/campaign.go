@@ -110,7 +110,7 @@ func (c *call) begin(ctx context.Context) (err error) {
 	if c.last, err = c.parseCursor(); err != nil {
 		return Invalid(err)
 	}
-	c.next = cursor{told: c.last.told, at: time.Now(), chain: c.last.chain, twin: c.last.twin, lineage: c.last.next()}
+	c.next = cursor{turn: c.last.nextTurn(), told: c.last.told, leased: leased{chain: c.last.chain, twin: c.last.twin}}
 
 	ctx, cancel := context.WithTimeout(ctx, moment)
 	defer cancel()

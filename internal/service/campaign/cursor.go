@@ -3,7 +3,6 @@ package campaign
 import (
 	"encoding/base64"
 	"encoding/binary"
-	"fmt"
 	"hash/crc32"
 	"time"
 
@@ -12,34 +11,50 @@ import (
 
 // cursor is what a client is known to have received. It is no credential: a
 // forged one achieves nothing that the sender's own events could not.
+//
+// These invariants make lost, repeated and late requests safe:
+//
+//  1. A cursor that returns proves that its answer has arrived. So only a request whose told names a term can give that term up.
+//  2. A request counts only if its heartbeat replaces the revision in its cursor, which one request can do. Only a higher
+//     serial, or a campaign after a lost answer, may follow the sender's own newer heartbeat.
+//  3. Zero means "not known" in each field, so the shorter cursor of an older server is valid.
+//  4. Its times compare the clocks of two instances. They decide waits and dates, but no lease rests on them.
 type cursor struct {
-	sequence uint64    // of the view behind the answer
-	at       time.Time // the arrival of its request
-	told     uint64    // the newest term that the client was given, or told to give up
-	leads    bool
+	turn
+	told uint64 // the newest term that the client was given, or told to give up
 
-	revision uint64        // of the heartbeat, or 0 if none was written
-	joined   uint64        // the membership to which that belongs
-	lease    time.Duration // behind the answer's validity
+	leased   // only in a campaign
+	reported // only in the report of a lock
+}
 
-	peeked  uint64        // without a heartbeat, and in each report: the key's revision plus 1
-	silence time.Duration // for which a namesake has left it at that, or the journal has not known the client
-
-	orders    uint64 // in the answer to a report, see lockFacts.orders
-	heldAt    int64  // the last report of a session, in Unix milliseconds
-	repeatsAt int64  // the earliest time for another grant of that session, likewise
-
-	chain uint64 // drawn for the answer to a first campaign request, see sharesIncarnation
-	twin  uint64 // the chain, once another process was found to have the same incarnation
-
-	doubt doubt
+// turn places a request among those of its process. All locks of a request share it.
+type turn struct {
+	sequence uint64        // of the view behind the answer
+	at       time.Time     // the arrival of its request
+	peeked   uint64        // without a heartbeat, and in each report: the key's revision plus 1
+	silence  time.Duration // for which a namesake has left it at that, or the journal has not known the client
 	lineage
 }
 
-// withTurnOf copies the fields that are the same for all locks of a request.
-func (k cursor) withTurnOf(other cursor) cursor {
-	k.sequence, k.at, k.peeked, k.silence, k.lineage = other.sequence, other.at, other.peeked, other.silence, other.lineage
-	return k
+func (t *turn) nextTurn() turn { return turn{at: time.Now(), lineage: t.next()} }
+
+// leased is the lease behind an answer. leads is set only with a revision, which holds only for the membership joined.
+type leased struct {
+	leads    bool
+	revision uint64 // of the heartbeat, or 0 if none was written
+	joined   uint64
+	lease    time.Duration
+
+	chain uint64 // drawn for the answer to a first request, see sharesIncarnation
+	twin  uint64 // the chain, once another process was found to have the same incarnation
+}
+
+// reported is what the reports of one lock have said and heard.
+type reported struct {
+	orders    uint64 // in the answer, see lockFacts.orders
+	heldAt    int64  // the last report of a session, in Unix milliseconds
+	repeatsAt int64  // the earliest time for another grant of that session, likewise
+	doubt     doubt
 }
 
 // formatCursor encodes a checksum, which ties the cursor to its caller, and the
@@ -49,7 +64,7 @@ func (c *caller) formatCursor(k cursor) string {
 	if k.leads {
 		leads = 1
 	}
-	var data []byte
+	data := make([]byte, crc32.Size, 128)
 	for _, n := range []uint64{
 		k.sequence, uint64(k.at.UnixMilli()), k.told, leads, k.revision, k.joined, uint64(k.lease), k.peeked, uint64(k.silence),
 		k.orders, uint64(k.heldAt), uint64(k.repeatsAt), k.chain, k.twin,
@@ -57,11 +72,12 @@ func (c *caller) formatCursor(k cursor) string {
 	} {
 		data = binary.AppendUvarint(data, n)
 	}
-	return base64.RawURLEncoding.EncodeToString(append(binary.BigEndian.AppendUint32(nil, c.checksum(data)), data...))
+	binary.BigEndian.PutUint32(data, c.checksum(data[crc32.Size:]))
+	return base64.RawURLEncoding.EncodeToString(data)
 }
 
 func (c *caller) checksum(data []byte) uint32 {
-	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%s\x00%s", c.Group, c.Component, c.Candidate, c.Incarnation, data))
+	return crc32.ChecksumIEEE([]byte(c.Group + "\x00" + c.Component + "\x00" + c.Candidate + "\x00" + c.Incarnation + "\x00" + string(data)))
 }
 
 // parseCursor returns the request's cursor, which is zero for a first request.
@@ -83,13 +99,12 @@ func (c *caller) parseCursor() (cursor, error) {
 		data = data[max(size, 0):]
 		return n
 	}
-	k := cursor{
-		sequence: next(), at: time.UnixMilli(int64(next())), told: next(), leads: next() != 0,
-		revision: next(), joined: next(), lease: time.Duration(next()), peeked: next(), silence: time.Duration(next()),
-		orders: next(), heldAt: int64(next()), repeatsAt: int64(next()), chain: next(), twin: next(),
-		doubt:   doubt{mark: next(), lasted: time.Duration(next()), beat: next(), unheard: time.Duration(next())},
-		lineage: lineage{link: next(), strays: next()},
-	}
+	var k cursor
+	k.sequence, k.at, k.told, k.leads = next(), time.UnixMilli(int64(next())), next(), next() != 0
+	k.revision, k.joined, k.lease, k.peeked, k.silence = next(), next(), time.Duration(next()), next(), time.Duration(next())
+	k.orders, k.heldAt, k.repeatsAt, k.chain, k.twin = next(), int64(next()), int64(next()), next(), next()
+	k.doubt = doubt{mark: next(), lasted: time.Duration(next()), beat: next(), unheard: time.Duration(next())}
+	k.lineage = lineage{link: next(), strays: next()}
 	if c.Epoch != 0 && c.Epoch != k.told {
 		return cursor{}, &journal.FieldError{Field: "epoch", Problem: "is not the last one that was given; leave it out if no work runs"}
 	}

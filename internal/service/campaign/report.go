@@ -113,7 +113,7 @@ func (r *report) answer() *api.LockResult {
 // parse checks the request, and reads its cursor.
 func (r *report) parse() (err error) {
 	r.last, err = r.parseCursor()
-	r.next = cursor{at: time.Now(), heldAt: r.last.heldAt, repeatsAt: r.last.repeatsAt, lineage: r.last.next()}
+	r.next = cursor{turn: r.last.nextTurn(), reported: reported{heldAt: r.last.heldAt, repeatsAt: r.last.repeatsAt}}
 	return errors.Join(err, r.checkHolding(), checkReason(r.facts().whyLetGo()))
 }
 
@@ -141,7 +141,7 @@ func (r *report) shareTurn(first *report) error {
 	if r == first {
 		return nil
 	}
-	r.isNewest, r.defers, r.next = first.isNewest, first.defers, r.next.withTurnOf(first.next)
+	r.isNewest, r.defers, r.next.turn = first.isNewest, first.defers, first.next.turn
 	return r.look()
 }
 

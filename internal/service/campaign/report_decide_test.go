@@ -44,7 +44,7 @@ func TestOutcomeOfAReport(t *testing.T) {
 			f := &lockFacts{
 				LockReport: api.LockReport{Session: "s", Lock: &journal.Lock{Kind: "zk", Revision: 5}, Cursor: "c"},
 				state:      state{sequence: 9, policy: policy.Default(), isMember: true, joined: 1},
-				next:       cursor{at: now}, isNewest: true, now: now,
+				next:       cursor{turn: turn{at: now}}, isNewest: true, now: now,
 			}
 			c.given(f)
 			before, event := *f, ""

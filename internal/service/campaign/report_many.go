@@ -111,7 +111,7 @@ func (e Election) splitCursor(request *api.LocksReport) (url.Values, cursor, err
 		r := e.sibling(component).newReport(request.Of(component))
 		if r.Cursor = cursors.Get(component); err == nil && r.Cursor != "" {
 			last, err := r.parseCursor()
-			return cursors, cursor{}.withTurnOf(last), err
+			return cursors, cursor{turn: last.turn}, err
 		}
 	}
 	return nil, cursor{}, &journal.FieldError{Field: "cursor", Problem: "is not from an answer of this route"}
