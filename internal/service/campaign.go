@@ -56,9 +56,12 @@ func (s *Service) ReportLocks(ctx context.Context, group string, request *api.Lo
 		return nil, err
 	}
 	instance := &campaignInstance{service: s}
-	election := campaign.Election{Instance: instance, Group: group}
-	for _, election.Component = range components {
-		if err := s.admitCampaign(ctx, election, request.Of(election.Component).Campaign()); err != nil {
+	election := campaign.Election{Instance: instance, Group: group, Component: components[0]}
+	if err := s.admitCampaign(ctx, election, request.Of(components[0]).Campaign()); err != nil {
+		return nil, err
+	}
+	for _, component := range components[1:] {
+		if err := s.authorizeCandidate(ctx, Key{Group: group, Component: component}, request.Candidate); err != nil {
 			return nil, err
 		}
 	}
@@ -89,21 +92,29 @@ func (s *Service) admitCampaign(ctx context.Context, e campaign.Election, reques
 	if err := e.Check(request); err != nil {
 		return err
 	}
-	control, id := s.opts.Access(), access.FromContext(ctx)
-	if control != nil && id != nil && control.Rules.Allow(id, access.Publish, e.Group, allComponents) == nil {
-		maySpeak := control.Rules.Allow(id, access.Speak, e.Group, e.Component) != nil
-		if !maySpeak || !id.MayBe(request.Candidate) {
-			problem := Forbidden(id, access.Speak, request.Candidate+" in "+ScopeText(e.Group, e.Component))
-			if maySpeak {
-				problem.Detail += OtherCandidateHint(request.Candidate)
-			}
-			return problem
-		}
+	if err := s.authorizeCandidate(ctx, Key{Group: e.Group, Component: e.Component}, request.Candidate); err != nil {
+		return err
 	}
 	if err := s.checkWritable(); err != nil || s.opts.Projector.Status().CaughtUp {
 		return err
 	}
 	return s.AwaitCurrentView(ctx)
+}
+
+func (s *Service) authorizeCandidate(ctx context.Context, key Key, candidate string) error {
+	control, id := s.opts.Access(), access.FromContext(ctx)
+	if control == nil || id == nil || control.Rules.Allow(id, access.Publish, key.Group, allComponents) != nil {
+		return nil
+	}
+	maySpeak := control.Rules.Allow(id, access.Speak, key.Group, key.Component) != nil
+	if maySpeak && id.MayBe(candidate) {
+		return nil
+	}
+	problem := Forbidden(id, access.Speak, candidate+" in "+ScopeText(key.Group, key.Component))
+	if maySpeak {
+		problem.Detail += OtherCandidateHint(candidate)
+	}
+	return problem
 }
 
 // campaignInstance implements [campaign.Instance] for one request.

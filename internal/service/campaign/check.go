@@ -31,7 +31,7 @@ func (e Election) Check(r *api.Campaign) error {
 	}
 
 	c := &caller{Election: e, Campaign: *r}
-	err = errors.Join(new(c.event(c.introduction())).Validate(), checkID("incarnation", r.Incarnation))
+	err = errors.Join(c.checkEvent(c.introduction()), checkID("incarnation", r.Incarnation))
 	if r.WaitMs < 0 || r.WaitMs > MaxWait.Milliseconds() {
 		err = errors.Join(err, &journal.FieldError{Field: "waitMs", Problem: fmt.Sprintf("is not between 0 and %d", MaxWait.Milliseconds())})
 	}
@@ -39,6 +39,11 @@ func (e Election) Check(r *api.Campaign) error {
 		return Invalid(err)
 	}
 	return nil
+}
+
+// checkEvent spares the random id, since a request may have a thousand locks.
+func (c *caller) checkEvent(data journal.Data) error {
+	return new(c.eventWithID("draft", data)).Validate()
 }
 
 func checkID(field, id string) error {
@@ -60,7 +65,7 @@ func (r *report) checkHolding() error {
 	case r.Address == "":
 		return missing("address")
 	}
-	return errors.Join(new(r.event(r.facts().grantOf(r.request.Session))).Validate(), checkID("session", r.request.Session))
+	return errors.Join(r.checkEvent(r.facts().grantOf(r.request.Session)), checkID("session", r.request.Session))
 }
 
 // checkReason refuses a misspelled reason, which would turn a handover into an unclear end.

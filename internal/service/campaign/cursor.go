@@ -77,7 +77,11 @@ func (c *caller) formatCursor(k cursor) string {
 }
 
 func (c *caller) checksum(data []byte) uint32 {
-	return crc32.ChecksumIEEE([]byte(c.Group + "\x00" + c.Component + "\x00" + c.Candidate + "\x00" + c.Incarnation + "\x00" + string(data)))
+	text := make([]byte, 0, len(c.Group)+len(c.Component)+len(c.Candidate)+len(c.Incarnation)+4+len(data))
+	for _, name := range []string{c.Group, c.Component, c.Candidate, c.Incarnation} {
+		text = append(append(text, name...), 0)
+	}
+	return crc32.ChecksumIEEE(append(text, data...))
 }
 
 // parseCursor returns the request's cursor, which is zero for a first request.

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -28,4 +29,24 @@ func FuzzCursor(f *testing.F) {
 		require.NoError(t, err)
 		require.Equal(t, first, second)
 	})
+}
+
+// These were answers of 0.5.0, to a report in the group a and to a campaign in b.
+func TestCursorsOfAReleasedServer(t *testing.T) {
+	read := func(group, text string) cursor {
+		c := &caller{Election: Election{Group: group, Component: "c"}}
+		c.Candidate, c.Incarnation, c.Cursor = "k", "1", text
+		k, err := c.parseCursor()
+		require.NoError(t, err)
+		require.Equal(t, text, c.formatCursor(k))
+		return k
+	}
+	report := read("a", "Hz6jqQbptuGorTQFAAAAALCp6beGgpkDAAHptuGorTQAAAAAAAAAnbNZAA")
+	require.EqualValues(t, 5, report.told)
+	require.Equal(t, reported{orders: 1, heldAt: report.at.UnixMilli()}, report.reported)
+	require.Zero(t, report.leased)
+
+	campaign := read("b", "8qL_BguQt-GorTQKAbCp6beGgpkDB4Csx_A3AAAAAADok9GyAQAAAAAA8LFMAA")
+	require.Equal(t, []any{uint64(10), true, uint64(7), 15 * time.Second}, []any{campaign.told, campaign.leads, campaign.joined, campaign.lease})
+	require.Zero(t, campaign.reported)
 }

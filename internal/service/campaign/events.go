@@ -19,9 +19,11 @@ import (
 // checkName is the health check of which each request is a run.
 const checkName = "self"
 
-func (c *caller) event(data journal.Data) journal.Event {
+func (c *caller) event(data journal.Data) journal.Event { return c.eventWithID(uuid.NewString(), data) }
+
+func (c *caller) eventWithID(id string, data journal.Data) journal.Event {
 	e := journal.Event{
-		ID: uuid.NewString(), Source: journal.SourceOf(&journal.Leave{Candidate: c.Candidate}),
+		ID: id, Source: journal.SourceOf(&journal.Leave{Candidate: c.Candidate}),
 		Group: c.Group, Time: time.Now().UTC(), Data: data,
 	}
 	if journal.SessionOf(data) != "" {

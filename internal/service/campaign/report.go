@@ -24,6 +24,7 @@ type report struct {
 	progress
 
 	request api.LockReport
+	known   lockFacts // points into the report, see facts
 
 	// The first lock of a request speaks for the process. On the route locks it has all of the request's components, sorted.
 	isFirst    bool
@@ -34,14 +35,15 @@ type report struct {
 type reports []*report
 
 func (e Election) newReport(request *api.LockReport) *report {
-	return &report{caller: caller{Election: e, Campaign: *request.Campaign()}, request: *request}
+	r := &report{caller: caller{Election: e, Campaign: *request.Campaign()}, request: *request}
+	r.known = lockFacts{LockReport: &r.request, last: &r.last, next: &r.next, state: &r.state, lockState: &r.lockState, progress: &r.progress}
+	return r
 }
 
+// facts returns the present ones. They are not copied, since that would take most of the time of a large request.
 func (r *report) facts() *lockFacts {
-	return &lockFacts{
-		LockReport: r.request, last: r.last, next: r.next, state: r.state, lockState: r.lockState, progress: r.progress,
-		isNewest: r.isNewest, now: time.Now(),
-	}
+	r.known.isNewest = r.isNewest
+	return &r.known
 }
 
 // ReportLock answers a request whose [api.LockReport.Campaign] has passed [Election.Check].
@@ -90,18 +92,24 @@ func (all reports) awaitNews(ctx context.Context) error {
 		wait = min(wait, r.facts().interval())
 	}
 	for wait > 0 && !all.some((*lockFacts).hasNews) && first.awaitChange(ctx, first.next.at.Add(wait)) {
-		for _, r := range all {
-			if err := r.look(); err != nil {
-				return err
-			}
+		if err := all.look(); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+// look reads the state of all locks, also after an error.
+func (all reports) look() (err error) {
+	for _, r := range all {
+		err = cmp.Or(err, r.look())
+	}
+	return err
+}
+
 func (r *report) answer() *api.LockResult {
 	f := r.facts()
-	a := f.answer()
+	a := f.answer(time.Now())
 	r.warn(a.Warning)
 	if f.holds() && r.hasForked() {
 		r.warn(sharedCursor)
@@ -142,7 +150,10 @@ func (r *report) shareTurn(first *report) error {
 		return nil
 	}
 	r.isNewest, r.defers, r.next.turn = first.isNewest, first.defers, first.next.turn
-	return r.look()
+	if r.sequence < first.sequence { // the first has joined, or caught up
+		return r.look()
+	}
+	return nil
 }
 
 func (r *report) catchUp(ctx context.Context) error {

@@ -17,14 +17,13 @@ const repeatAfter = 10 * time.Second
 // lockFacts is all that the outcome of a report depends on. Its methods are pure: they
 // change nothing, and reach neither a clock nor the journal.
 type lockFacts struct {
-	api.LockReport
-	last, next cursor
-	state
-	lockState
-	progress
+	*api.LockReport
+	last, next *cursor
+	*state
+	*lockState
+	*progress
 
 	isNewest bool
-	now      time.Time
 }
 
 // progress is what a request has done so far.
@@ -60,7 +59,7 @@ func (f *lockFacts) nextEvent() (journal.Data, step) {
 		return &journal.Revoke{Session: f.replaced, Candidate: f.Candidate, Reason: f.whyLetGo()}, stepSettle
 	case f.done < stepGrant && f.isMember && f.mustGrant():
 		return f.grantOf(f.sessionToGrant()), stepGrant
-	case f.granted != "" && f.joined == 0 && f.isOpen: // a resignation has overtaken this request
+	case f.isOvertaken():
 		return &journal.Revoke{Session: f.granted, Candidate: f.Candidate, Reason: "shutdown"}, stepConfirm
 	case f.holds() && (!f.term.Confirmed || hasMoved):
 		return f.confirmation(f.Address), stepConfirm
@@ -68,6 +67,15 @@ func (f *lockFacts) nextEvent() (journal.Data, step) {
 		return &journal.Ready{Session: f.disputable, Ready: true, Reason: "still-holds-lock"}, stepConfirm // rule TwoHolders
 	}
 	return nil, f.done
+}
+
+// isOvertaken reports whether a resignation has come before the grant of this request.
+func (f *lockFacts) isOvertaken() bool { return f.granted != "" && f.joined == 0 && f.isOpen }
+
+// needsCurrentView reports whether the next event is a grant for which a view that lags may lack a rival.
+func (f *lockFacts) needsCurrentView() bool {
+	data, done := f.nextEvent()
+	return data != nil && done == stepGrant && !f.winsByRevision()
 }
 
 func (f *lockFacts) whyLetGo() string {
@@ -108,6 +116,12 @@ func (f *lockFacts) claimsName() bool {
 // isLower and isHigher compare the caller's revision with the highest one. If neither holds, the newer claim leads.
 func (f *lockFacts) isLower() bool  { return f.Lock != nil && f.Lock.Revision < f.highest }
 func (f *lockFacts) isHigher() bool { return f.Lock != nil && f.Lock.Revision > f.highest }
+
+// winsByRevision reports whether the lock's revision shows a new session to be the latest. Then the journal decides
+// its grant rightly whatever this view lacks, and its confirmation can displace no later leader.
+func (f *lockFacts) winsByRevision() bool {
+	return !f.isKnown && !f.isOpen && f.isComparable && f.isHigher()
+}
 
 // mayPredateTerm reports whether nothing proves that the request was made after the newest term began.
 func (f *lockFacts) mayPredateTerm() bool {
@@ -223,7 +237,7 @@ func (f *lockFacts) reason() string {
 	return "the journal has a later term, or the end of this one; check that this process still holds the lock"
 }
 
-func (f *lockFacts) answer() *api.LockResult {
+func (f *lockFacts) answer(now time.Time) *api.LockResult {
 	a := &api.LockResult{
 		StepDown: f.mustStepDown(), StandBack: f.standBack != "", Doubted: f.isDoubted(), Leader: f.leader, Reason: f.reason(),
 	}
@@ -240,13 +254,13 @@ func (f *lockFacts) answer() *api.LockResult {
 	case f.Cursor == "" && f.isMember && !f.isNewest: // a client that drops its cursors must not spin
 		a.AskAgainInMs = moment.Milliseconds()
 	case f.WaitMs == 0 && !f.mustAskAgain():
-		a.AskAgainInMs = max(f.interval()-f.now.Sub(f.next.at), 0).Milliseconds()
+		a.AskAgainInMs = max(f.interval()-now.Sub(f.next.at), 0).Milliseconds()
 	}
 	return a
 }
 
 func (f *lockFacts) nextCursor() cursor {
-	next := f.next
+	next := *f.next
 	switch {
 	case !f.isNewest:
 	case f.Session == "":

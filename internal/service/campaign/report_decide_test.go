@@ -41,21 +41,24 @@ func TestOutcomeOfAReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := time.Unix(1000, 0)
-			f := &lockFacts{
-				LockReport: api.LockReport{Session: "s", Lock: &journal.Lock{Kind: "zk", Revision: 5}, Cursor: "c"},
-				state:      state{sequence: 9, policy: policy.Default(), isMember: true, joined: 1},
-				next:       cursor{turn: turn{at: now}}, isNewest: true, now: now,
+			given := func() *lockFacts {
+				f := &lockFacts{
+					LockReport: &api.LockReport{Session: "s", Lock: &journal.Lock{Kind: "zk", Revision: 5}, Cursor: "c"},
+					state:      &state{sequence: 9, policy: policy.Default(), isMember: true, joined: 1}, lockState: &lockState{}, progress: &progress{},
+					last: &cursor{}, next: &cursor{turn: turn{at: now}}, isNewest: true,
+				}
+				c.given(f)
+				return f
 			}
-			c.given(f)
-			before, event := *f, ""
+			f, event := given(), ""
 			if data, _ := f.nextEvent(); data != nil {
 				event = data.Kind() + " " + journal.SessionOf(data)
 			}
 			require.Equal(t, c.event, event)
-			require.Equal(t, c.epoch, f.answer().Epoch)
-			require.Equal(t, c.asksAgain, f.answer().AskAgainInMs == 0)
+			require.Equal(t, c.epoch, f.answer(now).Epoch)
+			require.Equal(t, c.asksAgain, f.answer(now).AskAgainInMs == 0)
 			require.Equal(t, f.sequence, f.nextCursor().sequence)
-			require.Equal(t, before, *f)
+			require.Equal(t, given(), f)
 		})
 	}
 }

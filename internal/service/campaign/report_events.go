@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -14,12 +13,8 @@ import (
 
 // submit stores an event, and reads the state after it.
 func (r *report) submit(ctx context.Context, data journal.Data) error {
-	acks, err := r.Submit(ctx, r.event(data))
-	if err != nil {
+	if _, err := r.Submit(ctx, r.event(data)); err != nil {
 		return err
-	}
-	if acks[0].Warning != evidence.NoRevision { // the cursor orders such grants
-		r.warn(acks[0].Warning)
 	}
 	return r.look()
 }
@@ -57,63 +52,95 @@ func (r *report) awaitPolicy(ctx context.Context) error {
 	return nil
 }
 
-// record handles several locks at once, since a process may win hundreds from a peer that has died.
-func (all reports) record(ctx context.Context) error {
-	if len(all) == 1 {
-		return all[0].record(ctx)
-	}
-	const locksAtOnce = 32
-	var running sync.WaitGroup
-	slots, errs := make(chan struct{}, locksAtOnce), make([]error, len(all))
-	for i, r := range all {
-		if data, _ := r.facts().nextEvent(); data == nil && !r.seesTwin() {
-			continue
-		}
-		slots <- struct{}{}
-		running.Go(func() {
-			if errs[i] = cmp.Or(ctx.Err(), r.look()); errs[i] == nil {
-				errs[i] = r.record(ctx)
-			}
-			<-slots
-		})
-	}
-	running.Wait()
-	return cmp.Or(errs...)
-}
-
 func (r *report) seesTwin() bool {
 	f := r.facts()
 	return (f.rivalsNamesake() && f.reportsBesideRival()) || (f.holds() && r.hasForked() && !r.isFromBackup)
 }
 
-// record appends what the journal lacks.
-func (r *report) record(ctx context.Context) error {
-	if r.seesTwin() {
-		r.reportTwin(ctx, r.facts().interval())
-	}
-	for isCurrent := false; ; {
-		data, done := r.facts().nextEvent()
-		if data == nil {
-			return nil
-		}
-		grant, isGrant := data.(*journal.Grant)
-		if isGrant && !isCurrent { // a view that lags may lack a rival
-			if err := r.catchUp(ctx); err != nil {
+// record appends what the journal lacks. A process may win hundreds of locks from a peer
+// that has died, so each round stores the next step of all locks in one batch.
+func (all reports) record(ctx context.Context) (refusal error) {
+	all.reportTwins(ctx)
+	for due, isCurrent := all, false; len(due) > 0; {
+		if !isCurrent && due.some((*lockFacts).needsCurrentView) {
+			if err := cmp.Or(all[0].CatchUp(ctx), due.look()); err != nil {
 				return err
 			}
 			isCurrent = true
-			continue
 		}
-
-		wasKnown := r.isKnown
-		err := r.submit(ctx, data)
-		if r.done = done; isGrant {
-			r.granted, r.grantedAt, r.hasRepeated = grant.Session, time.Now(), wasKnown
-		}
-		if mustUndo := isGrant && r.joined == 0 && r.isOpen; err != nil && !mustUndo {
+		var err error
+		if due, err = due.takeStep(ctx); err != nil {
 			return err
 		}
+		if refusal = cmp.Or(refusal, due.look()); refusal != nil { // a grant that a resignation has overtaken must be undone
+			due = slices.DeleteFunc(due, func(r *report) bool { return !r.facts().isOvertaken() })
+		}
 	}
+	return refusal
+}
+
+// reportTwins has one wait for all locks. Those that it leaves out come first in the next request.
+func (all reports) reportTwins(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, decisionWait)
+	defer cancel()
+	for _, r := range all {
+		if r.seesTwin() && ctx.Err() == nil {
+			r.reportTwin(ctx, r.facts().interval())
+		}
+	}
+}
+
+// takeStep stores the next events of the locks, and returns those that had any.
+func (all reports) takeStep(ctx context.Context) (moved reports, err error) {
+	var events []journal.Event
+	var firstEvents []int
+	for _, r := range all {
+		if next := r.beginStep(); next != nil {
+			moved, firstEvents, events = append(moved, r), append(firstEvents, len(events)), append(events, next...)
+		}
+	}
+	acks, err := all[0].submitAll(ctx, events)
+	if err != nil {
+		return nil, err
+	}
+	for i, r := range moved {
+		if warning := acks[firstEvents[i]].Warning; warning != evidence.NoRevision { // the cursor orders such grants
+			r.warn(warning)
+		}
+		if r.done == stepGrant {
+			r.grantedAt = time.Now()
+		}
+	}
+	return moved, nil
+}
+
+// beginStep notes the next step as done, and returns its events.
+func (r *report) beginStep() []journal.Event {
+	data, done := r.facts().nextEvent()
+	if data == nil {
+		return nil
+	}
+	r.done = done
+	events := []journal.Event{r.event(data)}
+	if grant, isGrant := data.(*journal.Grant); isGrant {
+		if r.granted, r.hasRepeated = grant.Session, r.isKnown; r.facts().winsByRevision() {
+			events = append(events, r.event(&journal.Confirm{Session: grant.Session, Candidate: r.Candidate, Address: r.Address, Attempt: 1}))
+		}
+	}
+	return events
+}
+
+// submitAll stores any number of events, in as few batches as possible.
+func (e Election) submitAll(ctx context.Context, events []journal.Event) (all []api.Ack, err error) {
+	const eventsAtOnce = 1000 // the limit of a batch
+	for some := range slices.Chunk(events, eventsAtOnce) {
+		acks, err := e.Submit(ctx, some...)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, acks...)
+	}
+	return all, nil
 }
 
 // resignLocks also revokes the caller's terms, which a leave alone keeps open in an external election.
@@ -122,7 +149,7 @@ func (c *caller) resignLocks(ctx context.Context, leave *journal.Leave) error {
 		return err
 	}
 	var events []journal.Event
-	for _, component := range c.componentsOf(c.Candidate) {
+	for _, component := range c.componentsOf(c.Candidate, nil) {
 		r := c.sibling(component).newReport(&api.LockReport{Candidate: c.Candidate, Incarnation: c.Incarnation})
 		if err := r.look(); err != nil {
 			return err
@@ -134,11 +161,6 @@ func (c *caller) resignLocks(ctx context.Context, leave *journal.Leave) error {
 			events = append(events, r.event(&journal.Revoke{Session: r.abandoned, Candidate: r.Candidate, Reason: leave.Reason}))
 		}
 	}
-	const eventsAtOnce = 1000 // the limit of a batch
-	for some := range slices.Chunk(append(events, c.event(leave)), eventsAtOnce) {
-		if _, err := c.Submit(ctx, some...); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := c.submitAll(ctx, append(events, c.event(leave)))
+	return err
 }

@@ -1,12 +1,14 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
@@ -24,13 +26,19 @@ func ComponentsIn(request *api.LocksReport) ([]string, error) {
 	if n := len(request.Locks); n == 0 || n > maxLocks {
 		return nil, Invalid(&journal.FieldError{Field: "locks", Problem: fmt.Sprintf("must have 1 to %d components", maxLocks)})
 	}
-	return slices.Sorted(maps.Keys(request.Locks)), nil
+	components := slices.Sorted(maps.Keys(request.Locks))
+	for _, name := range components {
+		if err := journal.CheckComponent(name); err != nil {
+			return nil, Invalid(err)
+		}
+	}
+	return components, nil
 }
 
-// ReportLocks is [Election.ReportLock] for the components from [ComponentsIn].
+// ReportLocks is [Election.ReportLock] for the components from [ComponentsIn], of which only the first must have passed the check.
 func (e Election) ReportLocks(ctx context.Context, request *api.LocksReport, components []string) (*api.LocksResult, error) {
 	// A lock that the request no longer names counts as let go.
-	dropped := slices.DeleteFunc(e.componentsOf(request.Candidate), func(name string) bool { return hasName(components, name) })
+	dropped := e.componentsOf(request.Candidate, request.Locks)
 	all, err := e.parseLocks(request, slices.Concat(components, dropped))
 	if err != nil {
 		return nil, Invalid(err)
@@ -41,16 +49,16 @@ func (e Election) ReportLocks(ctx context.Context, request *api.LocksReport, com
 	}
 
 	result := &api.LocksResult{Locks: make(map[string]api.LockOrders, len(components)), AskAgainInMs: MaxWait.Milliseconds()}
-	cursors := make(url.Values, len(all))
+	cursors := make([]string, len(all))
 	for i, r := range all {
 		a := r.answer()
-		cursors.Set(r.Component, a.Cursor)
+		cursors[i] = url.QueryEscape(r.Component) + "=" + a.Cursor
 		result.AskAgainInMs = min(result.AskAgainInMs, a.AskAgainInMs)
 		if i < len(components) {
 			result.Locks[r.Component] = a.Orders()
 		}
 	}
-	result.Cursor = cursors.Encode()
+	result.Cursor = strings.Join(cursors, "&")
 	return result, nil
 }
 
@@ -64,13 +72,20 @@ func (e Election) sibling(component string) Election {
 	return e
 }
 
-// componentsOf returns the components that a name has joined for or leads.
-func (e Election) componentsOf(candidate string) (names []string) {
+// componentsOf returns the components that a name has joined for or leads, except the reported ones.
+func (e Election) componentsOf(candidate string, reported map[string]api.Holding) (names []string) {
+	add := func(name string) {
+		if _, isReported := reported[name]; !isReported {
+			names = append(names, name)
+		}
+	}
 	e.Read(func(v *view.View, _ view.Liveness) {
 		if g := v.Group(e.Group); g != nil && g.Candidates[candidate] != nil {
-			names = slices.Clone(g.Candidates[candidate].Components)
+			for _, name := range g.Candidates[candidate].Components {
+				add(name)
+			}
 			for _, c := range g.LedBy(candidate) {
-				names = append(names, c.Name)
+				add(c.Name)
 			}
 		}
 	})
@@ -91,6 +106,9 @@ func (e Election) parseLocks(request *api.LocksReport, components []string) (rep
 		}
 		r.request.Cursor, all[i] = r.Cursor, r
 		err := r.parse()
+		if r.Address != all[0].Address {
+			err = cmp.Or(err, r.checkEvent(r.introduction()))
+		}
 		if field, ok := errors.AsType[*journal.FieldError](err); ok {
 			err = &journal.FieldError{Field: "locks." + component + "." + field.Field, Problem: field.Problem}
 		}
