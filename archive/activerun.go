@@ -107,6 +107,9 @@ func (r *activeRun) follow(ctx context.Context) error {
 // due.
 func (r *activeRun) apply(batch []journal.Record) error {
 	for i := range batch {
+		if err := view.CheckRules(&batch[i]); err != nil {
+			return err
+		}
 		r.next = batch[i].Sequence + 1
 		if batch[i].Sequence > r.view.Sequence() {
 			r.view.Apply(&batch[i])

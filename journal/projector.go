@@ -21,6 +21,12 @@ type Takeover struct {
 	// means the first version, which had no such member.
 	Rules int `json:"rules,omitzero"`
 
+	// Needs is the first release with these rules, so that an older program can name it.
+	Needs string `json:"needs,omitzero"`
+
+	// FinishedBy is the admin who has finished an upgrade, if its rules begin here.
+	FinishedBy string `json:"finishedBy,omitzero"`
+
 	// ForgetAfter switches on [Forget], up to the next takeover.
 	ForgetAfter policy.Duration `json:"forgetAfter,omitzero"`
 

@@ -207,6 +207,9 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "alertRenewed", "alertSubject", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
+		if at == "takeover" && (f.Name == "Needs" || f.Name == "FinishedBy") {
+			continue // the golden file is older: see TestFinishUpgrade in cmd/journald
+		}
 		if f.Name == "Optional" {
 			continue // the golden file is older: see TestOptional in package config
 		}

@@ -51,14 +51,14 @@ func (p *Projector) checkLogEnd(ctx context.Context) (last uint64, err error) {
 
 // followLog passes the records of the log to the loop.
 func (p *Projector) followLog(ctx context.Context, records chan<- []journal.Record) error {
-	err := p.cfg.Log.Follow(ctx, p.firstSequence, func(batch []journal.Record) error {
+	err := p.cfg.Log.Follow(ctx, p.firstSequence, view.UntilNewerRules(func(batch []journal.Record) error {
 		select {
 		case records <- batch:
 			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-	})
+	}))
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("follow the log: %w", err)
 	}

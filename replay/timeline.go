@@ -198,6 +198,9 @@ func (t *Timeline) HasForgotten() bool { return t.hasForgotten }
 // Add applies the next record, unless the range ended before it. It returns
 // ErrRangeEnded when it needs no more records. Other errors are those of Emit.
 func (t *Timeline) Add(r *journal.Record) error {
+	if err := view.CheckRules(r); err != nil {
+		return err
+	}
 	at := t.timeOf(r)
 	place := t.placeOf(at)
 	if t.options.To.After(r.Sequence, place) || t.lookahead.hasBegun() {

@@ -66,7 +66,7 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Clear:
 		return "alert " + d.Name + " is resolved" + Because(d.Reason)
 	case *journal.Takeover:
-		return d.Instance + " became the active instance of journald"
+		return takeover(d)
 	case *journal.Checkpoint:
 		return "the " + FirstRecords(d.TreeSize) + " were sealed"
 	case *journal.Cut:
@@ -146,6 +146,13 @@ func observation(d *journal.Watch, holder string) string {
 		return d.Target + " shows no leader"
 	}
 	return d.Target + " shows " + cmp.Or(d.Entry.Address, d.Entry.Candidate)
+}
+
+func takeover(d *journal.Takeover) string {
+	if d.FinishedBy != "" {
+		return fmt.Sprintf("%s finished the upgrade, and %s began version %d of the rules", d.FinishedBy, d.Instance, d.Rules)
+	}
+	return d.Instance + " became the active instance of journald"
 }
 
 func absence(a *journal.Absence) string {

@@ -24,6 +24,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -134,6 +135,9 @@ type Summary struct {
 // Run reads a journal and passes its violations to [Options.Report]. A
 // violation is not an error: Run fails only if the source does, and the summary
 // then covers the records read so far.
+//
+// From a takeover with newer rules on it checks no decisions, but still finds
+// changed records. It then returns [view.ErrNewerRules] with the whole summary.
 func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) {
 	out := &reporter{onViolation: o.Report}
 	v := newVerifier(out)
@@ -169,7 +173,7 @@ func Run(ctx context.Context, source replay.Source, o Options) (Summary, error) 
 	if err != nil {
 		return v.summary, fmt.Errorf("read the journal: %w", err)
 	}
-	return v.summary, nil
+	return v.summary, v.newerRules
 }
 
 // readAll reads the journal once. The checks run in a second goroutine, so that
@@ -220,6 +224,7 @@ type verifier struct {
 	decisions         *decisionChecker
 	summary           Summary
 	record            *journal.Record // the record that is being checked
+	newerRules        error           // set from the first takeover with such rules on
 }
 
 func newVerifier(out *reporter) *verifier {
@@ -260,6 +265,10 @@ func (v *verifier) checkRecord(r *journal.Record) {
 		v.checkSignature(r)
 	}
 
+	if v.newerRules = cmp.Or(v.newerRules, view.CheckRules(r)); v.newerRules != nil {
+		v.view.Apply(r) // it still tells which instance acts
+		return
+	}
 	for _, missing := range v.decisions.checkRequiredNextDecision(r) {
 		v.reporter.report(missing)
 	}

@@ -91,6 +91,9 @@ func (a *Archive) UsableSnapshots() []archive.Snapshot {
 // that a checkpoint record confirms, or else with the first record. Only if records
 // are lost does it take a snapshot that is newer than all checkpoints.
 func (a *Archive) View(ctx context.Context, logger *slog.Logger) (*view.View, error) {
+	if err := a.CheckRules(ctx); err != nil {
+		return nil, err
+	}
 	var unconfirmed *view.View
 	var lost error // after a snapshot
 	v, snapshots, last := view.New(), a.UsableSnapshots(), a.Last()
@@ -102,6 +105,9 @@ func (a *Archive) View(ctx context.Context, logger *slog.Logger) (*view.View, er
 		loaded, err := a.LoadSnapshot(ctx, s)
 		if err == nil {
 			isConfirmed, err = a.confirm(ctx, loaded, last)
+		}
+		if errors.Is(err, view.ErrNewerRules) {
+			return nil, err
 		}
 		if isConfirmed {
 			v = loaded
@@ -163,10 +169,29 @@ func (a *Archive) confirm(ctx context.Context, v *view.View, last uint64) (isCon
 }
 
 func (a *Archive) advance(ctx context.Context, v *view.View, to uint64) error {
-	return a.Check(ctx, v.Sequence()+1, to, func(batch []journal.Record) error {
+	return a.Check(ctx, v.Sequence()+1, to, view.UntilNewerRules(func(batch []journal.Record) error {
 		for i := range batch {
 			v.Apply(&batch[i])
 		}
 		return nil
-	})
+	}))
+}
+
+// CheckRules returns [view.ErrNewerRules] if the last listing has a snapshot under such rules, as
+// it does before their takeover leaves the stream. Only then does it read records, to name the release.
+func (a *Archive) CheckRules(ctx context.Context) error {
+	if !slices.ContainsFunc(a.Snapshots(), func(s archive.Snapshot) bool { return view.HashVersion(s.ViewHash) > view.Version }) {
+		return nil
+	}
+	from := uint64(1)
+	if usable := a.UsableSnapshots(); len(usable) > 0 {
+		from = usable[0].Sequence
+	}
+	takeovers := []string{journal.Subject("_", "", "takeover")}
+	err := a.Each(ctx, from, a.Last(), takeovers, view.UntilNewerRules(func([]journal.Record) error { return nil }))
+	if err != nil && !errors.Is(err, view.ErrNewerRules) {
+		return fmt.Errorf("%w: the archive has a snapshot of a later release, whose name can't be read (%w); use a newer journald",
+			view.ErrNewerRules, err)
+	}
+	return err
 }

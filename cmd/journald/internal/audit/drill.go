@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/view"
 )
 
 // drill implements `journald restore --drill`. It verifies a backup, and restores it
@@ -38,6 +39,9 @@ func drill(ctx context.Context, p *cli.Process, settings *config.Effective, name
 		return err
 	}
 	flaw := verify.RunE(verify, nil)
+	if errors.Is(flaw, view.ErrNewerRules) {
+		return flaw
+	}
 
 	dir, err := os.MkdirTemp("", "journald-drill-")
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
+	"github.com/leadership-journal/journald/view"
 )
 
 // ownPart reads the records that the user may read. It is the export of a file or
@@ -35,11 +36,13 @@ func newOwnPart(s *cli.Source, group string) *ownPart {
 
 // Each implements [replay.Source].
 func (p *ownPart) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	fn = view.UntilNewerRules(fn)
 	return p.listIfRefused(ctx, p.Reader.Each(ctx, from, fn), from, fn)
 }
 
 // EachFast is like [export.Reader.EachFast].
 func (p *ownPart) EachFast(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	fn = view.UntilNewerRules(fn)
 	return p.listIfRefused(ctx, p.Reader.EachFast(ctx, from, fn), from, fn)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/replay/verify"
+	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
 )
 
@@ -70,7 +71,8 @@ func newVerify(r *cli.Remote) *cobra.Command {
 			"Each violation is a line with the sequence of its record. For a single record use\n" +
 			"`journald proof`, which is faster: verify always reads all records.\n\n" +
 			"Exit codes: 0 without a violation, 1 with one, 3 if there is no known violation but a\n" +
-			"target can't be read, 6 if the records after --checkpoint are signed with a new key.",
+			"target can't be read, 6 if the records after --checkpoint are signed with a new key,\n" +
+			"or if the journal follows newer rules than this program knows.",
 		Example: "  journald verify\n" +
 			"  journald verify --file journal.jsonl.gz\n" +
 			"  journald verify --checkpoint kept.note\n" +
@@ -121,7 +123,9 @@ func (v *verifyCommand) run(ctx context.Context) error {
 	}
 
 	summary, err := v.readJournal(ctx, slices.Concat(saved, newest, snapshots))
-	if err != nil {
+	if errors.Is(err, view.ErrNewerRules) && v.violations.count > 0 {
+		fmt.Fprintln(v.Err, "Not all decisions were checked:", err) // the violations stand under any rules
+	} else if err != nil {
 		return err
 	}
 

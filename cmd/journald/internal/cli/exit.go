@@ -21,6 +21,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/replay/export"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Exit codes. Scripts rely on them to tell a negative answer from a failure to
@@ -114,7 +115,7 @@ func ExitCode(ctx context.Context, err error) int {
 	if _, ok := errors.AsType[config.Problems](err); ok {
 		return ExitUsage
 	}
-	if errors.Is(err, export.ErrPruned) {
+	if errors.Is(err, export.ErrPruned) || errors.Is(err, view.ErrNewerRules) {
 		return ExitUnknown
 	}
 	if errors.Is(err, export.ErrDamaged) {

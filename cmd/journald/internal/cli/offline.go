@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/node/offline"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // offlineTimeout takes the place of --timeout, since no network can hang.
@@ -45,7 +46,7 @@ func (s *Source) Answer(ctx context.Context, at *AsOfFlag, ask func() error) err
 
 // ReadFile passes the records of --file to fn, in batches.
 func (s *Source) ReadFile(ctx context.Context, fn func([]journal.Record) error) error {
-	reader := s.Reader()
+	reader, fn := s.Reader(), view.UntilNewerRules(fn)
 	progress := s.NewProgress("read", reader.Last)
 	err := reader.EachFast(ctx, 0, func(records []journal.Record) error {
 		progress.Advance(records[len(records)-1].Sequence)
