@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -24,9 +25,10 @@ func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, n
 		lost.Since = now
 	}
 	own := journal.RoleProjector.Source(r.Instance)
+	rules := upgrade.Unasked(v.NewestRules(), view.Rules)
 	events := []journal.Event{
 		{Source: own, Group: "_", Data: &journal.Restore{After: v.Sequence(), RootHash: root.String()}},
-		{Source: own, Group: "_", Data: &journal.Takeover{Instance: r.Instance, Rules: view.Rules, Origin: &r.origin}},
+		{Source: own, Group: "_", Data: &journal.Takeover{Instance: r.Instance, Rules: rules, Needs: upgrade.Needs(rules), Origin: &r.origin}},
 	}
 	for _, group := range slices.Sorted(maps.Keys(v.Groups())) {
 		g := v.Group(group)
@@ -39,7 +41,7 @@ func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, n
 
 	records := make([]journal.Record, len(events))
 	for i, e := range events {
-		e.ID, e.Time = fmt.Sprintf("restore-%d", sequence), now
+		e.ID, e.Time = restoreID(sequence), now
 		raw, err := e.Encode()
 		records[i] = journal.NewRecord(sequence, now, e.Subject(), raw)
 		if err = cmp.Or(err, records[i].Err); err != nil {
@@ -50,6 +52,8 @@ func (r *Restore) closeLostTime(v *view.View, root tlog.Hash, sequence uint64, n
 	}
 	return records, nil
 }
+
+func restoreID(sequence uint64) string { return fmt.Sprintf("restore-%d", sequence) }
 
 // lostTimeOf states that the leaders of a component in a period are not known. A
 // managed term has ended with its lease. Another system's leader may go on.

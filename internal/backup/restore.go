@@ -37,6 +37,9 @@ type Restore struct {
 	// Source is copied into the archive first. It may be nil.
 	Source natslog.Records
 
+	// TakesNewest also restores the archive's records after the end of the source.
+	TakesNewest bool
+
 	// SourceLocation is that of the source, if it is an archive.
 	SourceLocation string
 
@@ -105,6 +108,11 @@ func (r *Restore) Prepare(ctx context.Context) (_ identity.Journal, err error) {
 	}
 	if r.Mark, err = r.Archive.ReadMark(ctx); err != nil {
 		return "", fmt.Errorf("%w: %w", journal.ErrArchive, err)
+	}
+	if r.Source != nil {
+		if err := r.checkSource(ctx); err != nil {
+			return "", err
+		}
 	}
 	m := r.Mark
 	if m.Journal == "" && r.SourceLocation != "" {

@@ -1,7 +1,8 @@
 // Package feature names what each version of the decision rules has added.
 //
 // Records keep the meaning of the rules that they were written under, so code asks
-// whether those rules have a feature. This table is the only place that knows versions.
+// whether those rules have a feature. This table is the only place that knows versions,
+// apart from package upgrade, which describes them to operators.
 package feature
 
 // Feature is a part of the rules. Its value is the first version that has it.
@@ -66,6 +67,9 @@ const (
 	ShorterLeases Feature = 7 // rule ShorterLease
 
 	ComparedTargets Feature = 7 // PublishedDrift covers unknown targets and foreign fences, and names the other writer
+
+	HeldRules    Feature = 7 // rule RulesVersion: a journal keeps these rules until an admin finishes the upgrade
+	NamedRelease Feature = 9 // a takeover names the release that its rules need
 
 	FutileYields Feature = 8 // rule FutileYields, and the successor in an external election must have been heard lately
 	Availability Feature = 8 // rules Wanted, Goodbye and Departure, and only a confirmed leader leads

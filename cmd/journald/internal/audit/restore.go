@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 func newRestore(p *cli.Process) *cobra.Command {
@@ -27,7 +28,8 @@ func newRestore(p *cli.Process) *cobra.Command {
 		Short: "Continue a lost journal from its archive or an export",
 		Long: "Continue a lost journal from the archive of the configuration. BACKUP is an exported\n" +
 			"file or another archive, which is copied there first. The configuration needs\n" +
-			"archive.location and retention.keep, because the old records stay in the archive.\n\n" +
+			"archive.location and retention.keep, because the old records stay in the archive.\n" +
+			"If the archive goes on after BACKUP, the command refuses and says how to choose.\n\n" +
 			"The new sequences come from the clock, and are above all that the lost journal has\n" +
 			"assigned. The command waits until its leases have expired, ends the managed terms,\n" +
 			"and records the lost time as not known. Candidates may keep running.\n\n" +
@@ -60,6 +62,7 @@ func newRestore(p *cli.Process) *cobra.Command {
 	cli.AddConfigFlags(c, &file)
 	c.Flags().BoolVar(&isDrill, "drill", false, "rehearse the restore, and change nothing")
 	c.Flags().BoolVar(&isPassive, "passive", false, "make a passive copy, even if no living original is found")
+	c.Flags().BoolVar(&r.TakesNewest, "newest", false, "also restore the archive's records after the end of BACKUP")
 	c.Flags().DurationVar(&r.Lease, "lease", 0, "wait this long, if a lease was raised after the backup")
 	return c
 }
@@ -98,6 +101,12 @@ func restore(ctx context.Context, p *cli.Process, effective *config.Effective, n
 }
 
 func restoreError(err error) error {
+	if errors.Is(err, view.ErrNewerRules) {
+		return err
+	}
+	if errors.Is(err, backup.ErrOlderSource) {
+		return &cli.ExitError{Code: cli.ExitConflict, Err: err}
+	}
 	if errors.Is(err, journal.ErrArchive) {
 		return cli.UnreachableError(err)
 	}
