@@ -105,6 +105,10 @@ type Config struct {
 	// know. If it is nil, that is [view.Rules].
 	CommonRules func() int
 
+	// Finisher returns the admin who asks for [view.Rules] to begin, or "". If it
+	// is nil, newer rules begin as soon as all instances know them.
+	Finisher func() string
+
 	// Redirect makes released clients that connect to NATS ask journald from then on. It is
 	// called once a group needs batches of decisions. If it is nil, only groups with the
 	// policy balance get them.

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -33,7 +34,7 @@ func (p *Projector) contendForLease(ctx context.Context, logEnd uint64) {
 			continue
 		}
 		for p.actUntilReplaced(ctx, held) {
-			p.cfg.Logger.Info("all instances know newer rules, which begin with another takeover")
+			p.cfg.Logger.Info("the rules change, which takes another takeover")
 		}
 		p.releaseLease(ctx)
 	}
@@ -50,8 +51,9 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 		return false
 	}
 
-	rules := p.rules()
+	rules, finishedBy := p.rules()
 	takeover := &journal.Takeover{Instance: p.cfg.Instance, Rules: rules, ForgetAfter: policy.Duration(p.forgetAfter(rules))}
+	takeover.Needs, takeover.FinishedBy = upgrade.Needs(rules), finishedBy
 	takeover.LastActive, takeover.Origin = p.outageStart(ctx), p.cfg.Origin
 	acks, err := p.cfg.Log.Append(ctx, journal.Event{
 		ID:     id.String(),
@@ -68,7 +70,7 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	}
 
 	epoch := acks[0].Sequence
-	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch)
+	p.cfg.Logger.Info("took over", "instance", p.cfg.Instance, "epoch", epoch, "rules", rules)
 	p.postToLoop(ctx, func() { p.core.Lead(epoch) })
 
 	p.spawn(func() { p.syncActivity(held, true, writeTimeout) })
@@ -81,20 +83,23 @@ func (p *Projector) actUntilReplaced(ctx, held context.Context) (hasNewerRules b
 	return hasNewerRules
 }
 
-// rules returns the version of the rules for a takeover (rule RulesVersion). A
-// journal never goes back because an instance is away, and a new one has no
-// older instances.
-func (p *Projector) rules() (rules int) {
-	p.Read(func(v *view.View) {
-		rules = v.Rules()
-		if v.Sequence() == 0 {
-			rules = view.Rules
-		}
-	})
-	if p.cfg.CommonRules == nil || rules >= view.Rules {
-		return view.Rules
+// rules returns the version of the rules for a takeover (rule RulesVersion), and the admin
+// who has asked for them, if they are new. A journal never goes back because an instance is
+// away, and a new one has no older instances.
+func (p *Projector) rules() (rules int, finishedBy string) {
+	var isNew bool
+	var reached int
+	p.Read(func(v *view.View) { rules, reached, isNew = v.Rules(), v.NewestRules(), v.Sequence() == 0 })
+	if isNew || p.cfg.CommonRules == nil || rules >= view.Rules {
+		return view.Rules, ""
 	}
-	return max(rules, p.cfg.CommonRules())
+	if p.cfg.Finisher == nil {
+		return max(rules, p.cfg.CommonRules()), ""
+	}
+	if admin := p.cfg.Finisher(); admin != "" {
+		return view.Rules, admin
+	}
+	return max(rules, min(upgrade.Unasked(reached, view.Rules), p.cfg.CommonRules())), ""
 }
 
 // setTakeoverError sets [Status.TakeoverError] after an attempt to take over.
@@ -119,7 +124,7 @@ func (p *Projector) waitUntilReplaced(held context.Context, epoch uint64, own *j
 		select {
 		case <-changed:
 		case <-ticker.C:
-			if (own.Rules < view.Rules && p.rules() > own.Rules) || p.forgetAfter(own.Rules) != time.Duration(own.ForgetAfter) {
+			if rules, _ := p.rules(); rules > own.Rules || p.forgetAfter(own.Rules) != time.Duration(own.ForgetAfter) {
 				return true
 			}
 		case <-held.Done():

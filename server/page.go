@@ -68,7 +68,8 @@ func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	data := pageData{Query: query, Scripts: s.webPage.scripts, Title: "Leaders"}
+	report := s.opts.Status.Report()
+	data := pageData{Query: query, Scripts: s.webPage.scripts, Title: "Leaders", Upgrade: report.UpgradeNotice()}
 	reader, err := s.requestedView(r.Context(), query)
 	if err != nil {
 		// Fall back to the latest state known here, with a warning.

@@ -43,6 +43,7 @@ type pageData struct {
 	Scripts      []string
 	Title        string
 	Sequence     uint64
+	Upgrade      string // reminder of an unfinished one
 	StaleWarning string // reason for which the page may be out of date
 	Problem      string // reason for which the tables are missing
 	EmptyMessage string // reason for which there are no rows

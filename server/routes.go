@@ -93,6 +93,8 @@ func (s *Server) routes() []route {
 		// journald itself.
 		{"GET", "/v1/status", s.getStatus, requiredRight{access.Read, anyPart}},
 		{"DELETE", "/v1/members/{name}", s.deleteMember, requiredRight{access.Admin, wholeJournal}},
+		{"GET", "/v1/upgrade", s.getUpgrade, requiredRight{access.Read, wholeJournal}},
+		{"POST", "/v1/upgrade", s.postUpgrade, requiredRight{access.Admin, wholeJournal}},
 
 		// Operating this instance.
 		{"GET", "/livez", s.livez, requiredRight{}},

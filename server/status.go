@@ -33,6 +33,8 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 		Instance:  progress.Instance,
 		Journal:   report.Journal,
 		Members:   report.Members,
+		Rules:     s.service.Rules(),
+		Upgrade:   report.UpgradeNotice(),
 		Active:    report.Active,
 		Renewable: report.Renewable,
 		Streams:   report.Streams,

@@ -20,6 +20,11 @@ type Status struct {
 	Journal  Journal  `json:"journal,omitzero"`
 	Members  []Member `json:"members"` // ordered by name
 
+	// Rules is the version of the rules that the journal follows.
+	Rules int `json:"rules,omitzero"`
+	// Upgrade reminds of an upgrade that is not finished.
+	Upgrade string `json:"upgrade,omitzero"`
+
 	// Active is true if an instance is active, false if none is, or unknown.
 	Active string `json:"active"`
 	// Renewable is true if leases can be renewed through this instance, false

@@ -115,6 +115,9 @@ type Node struct {
 	mu        sync.Mutex // held while the configuration is being reloaded
 	effective *config.Effective
 
+	setsOptional atomic.Bool // the configuration does; a probe must not wait for a reload
+	lastAtStart  uint64      // the journal's newest sequence then
+
 	leaders    *kv.Bucket    // publishes the leaders in NATS
 	heartbeats *alive.Bucket // shows which candidates are alive
 	targets    *backends.Targets
@@ -173,7 +176,9 @@ func Open(ctx context.Context, c Config) (_ *Node, err error) {
 }
 
 func newNode(c *Config) *Node {
-	return &Node{config: *c, logger: c.Logger, effective: c.Settings, credentials: map[string]func() error{}}
+	n := &Node{config: *c, logger: c.Logger, effective: c.Settings, credentials: map[string]func() error{}}
+	n.setsOptional.Store(setsOptional(c.Settings))
+	return n
 }
 
 // Wait returns when the node has stopped and closed its parts.
@@ -242,8 +247,7 @@ func (n *Node) open(ctx context.Context) error {
 	}
 
 	n.startup.WaitFor("the journal, its snapshots and seals")
-	lastSequence, err := n.Log.Last(openCtx)
-	if err != nil {
+	if n.lastAtStart, err = n.Log.Last(openCtx); err != nil {
 		return unreachable(fmt.Errorf("read the journal: %w", err))
 	}
 
@@ -266,7 +270,7 @@ func (n *Node) open(ctx context.Context) error {
 	registry.MustRegister(collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	metrics, err := server.NewMetrics(registry, server.MetricsOptions{
-		Since:     lastSequence,
+		Since:     n.lastAtStart,
 		Sealed:    lastSealed,
 		MaxSeries: n.effective.Metrics.MaxSeries,
 		Version:   n.config.Version,
@@ -287,7 +291,7 @@ func (n *Node) open(ctx context.Context) error {
 		return unreachable(err)
 	}
 
-	n.notifier = n.newNotifier(lastSequence)
+	n.notifier = n.newNotifier(n.lastAtStart)
 	n.backup = n.newBackup()
 	if err := n.newServer(ctx, registry, metrics); err != nil {
 		return err
@@ -332,6 +336,7 @@ func (n *Node) newProjector(ctx context.Context, c projector.Config) (err error)
 	c.Settings, c.WithoutFile = n.effective.Settings(), n.config.WithoutFile
 	c.Logger = n.logger
 	c.CommonRules = func() int { return n.status.CommonRules() }
+	c.Finisher = func() string { return n.status.Finisher() }
 	c.Redirect = n.redirect()
 	c.ForgetAfter = n.forgetAfter(time.Duration(n.effective.Retention.ForgetAfter))
 	c.RemoveAfter = time.Duration(n.effective.Cleanup.After)
@@ -433,6 +438,7 @@ func (n *Node) run(ctx context.Context) error {
 	}
 	serving.start("comparing the bucket failed", n.compareAfterReconnects)
 	serving.start("announcing the public key failed", n.announceKey)
+	serving.start("reminding of the upgrade failed", n.remindAtStart)
 	serving.start("reloading failed", n.reloadOnHangup)
 	serving.start("journald needs a restart", n.awaitDiskSpace)
 	serving.start("journald needs a restart", n.awaitHole)

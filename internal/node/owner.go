@@ -55,9 +55,12 @@ func (n *Node) ownURLs() (urls []string) {
 	return append(urls, scheme+"127.0.0.1:"+port)
 }
 
-// admit refuses an outdated journal, and finds out whether it is a passive copy. A
+// admit refuses an outdated or too new journal, and finds out whether it is a passive copy. A
 // member waits instead of exiting, since a promotion needs its cluster's majority.
 func (n *Node) admit(ctx context.Context) error {
+	if err := n.refuseNewerRules(ctx); err != nil {
+		return err
+	}
 	_, isMember := n.Log.Server().(*cluster.Member)
 	n.owner.Log = n.Log
 	err := n.owner.Admit(ctx, isMember, n.startup.WaitFor)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"path/filepath"
+	"slices"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/identity"
@@ -23,7 +24,9 @@ func (n *Node) newStatusSampler(cluster server.Cluster) *status.Sampler {
 
 		Credentials: n.credentials,
 		Identity:    identity.Journal(n.Log.Identity()),
-		Concerns:    func() []api.Concern { return append(n.identityConcerns(), n.targetConcerns()...) },
+		Concerns: func() []api.Concern {
+			return slices.Concat(n.identityConcerns(), n.targetConcerns(), n.upgradeChecks())
+		},
 	}
 	if n.effective.NATS.URL == "" {
 		options.DataDir = filepath.Join(n.effective.Data, "jetstream")

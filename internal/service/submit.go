@@ -47,6 +47,9 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	if err := s.authorizeAndStampEvents(ctx, batch.Events); err != nil {
 		return nil, err
 	}
+	if err := s.checkRulesAllow(ctx, batch.Events); err != nil {
+		return nil, err
+	}
 	if err := s.checkOrdersHaveAnEffect(batch.Events); err != nil {
 		return nil, err
 	}

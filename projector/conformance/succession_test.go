@@ -149,6 +149,7 @@ func TestObjectsOfEachRelease(t *testing.T) {
 				s.electAt(old, "of "+release.Commit)
 				old.Terminate(time.Minute)
 				upgraded := program.Start(t, machine...)
+				s.finishUpgrade(upgraded)
 				s.awaitOwner(upgraded)
 				s.electAt(upgraded, "after the upgrade from "+release.Commit)
 				upgraded.Terminate(time.Minute)
@@ -205,8 +206,28 @@ func upgrade(t *testing.T, b backend, release journald.Release) {
 	upgraded.Terminate(time.Minute)
 	s.electAt(old, "when the old instance acts again")
 
+	upgraded = start(&program, "second")
+	s.refuseToFinish(upgraded, "first runs")
+	old.Terminate(time.Minute)
+	s.electAt(upgraded, "while the old instance reboots")
+	s.refuseToFinish(upgraded, "first is away")
+	upgraded.Terminate(time.Minute)
+	old = start(release.Program(), "first")
+	s.electAt(old, "after that reboot")
+
 	old.Terminate(time.Minute)
 	upgraded = start(&program, "first")
+	s.finishUpgrade(upgraded)
 	s.awaitOwner(upgraded)
 	s.electAt(upgraded, "after the upgrade")
+}
+
+func (s succession) finishUpgrade(p *journald.Process) {
+	output, err := program.Command(s.Context(), "finish-upgrade", "--server", p.URL()).CombinedOutput()
+	require.NoError(s, err, "%s", output)
+}
+
+func (s succession) refuseToFinish(p *journald.Process, reason string) {
+	_, err := s.client.Do(s.Context(), http.MethodPost, p.URL()+"/v1/upgrade", []byte(`{"actor":"alice"}`))
+	require.ErrorContains(s, err, reason)
 }

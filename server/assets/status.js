@@ -13,6 +13,8 @@ import { age } from "./time.js";
  * @typedef {object} Status
  * @property {string} instance
  * @property {Member[]} members
+ * @property {number} [rules]
+ * @property {string} [upgrade]
  * @property {string} active
  * @property {string} renewable
  * @property {Stream[]} streams
@@ -54,6 +56,7 @@ export class StatusView {
 
   async read() {
     const s = await readStatus(this.host.signal);
+    if (!s.upgrade) document.getElementById("upgrade")?.remove();
     update(this.host.root,
       h("div", { class: "title" }, h("h1", {}, "Status"), h("small", {}, "as ", name(s.instance), " sees it", place().at && " now")),
       s.concerns.length > 0 && h("section", { "aria-label": "Needs a look", "data-key": "concerns" },
@@ -62,6 +65,7 @@ export class StatusView {
         fact("Records", s.size?.sequence.toLocaleString("en") ?? notKnown),
         fact("Size", s.size ? bytes(s.size.bytes) : notKnown),
         fact("Room", s.size?.maxBytes ? `${bytes(Math.max(s.size.maxBytes - s.size.bytes, 0))} of ${bytes(s.size.maxBytes)}` : notKnown),
+        fact("Rules", s.upgrade ?? (s.rules ? `version ${s.rules}` : notKnown)),
         fact("Leases", { true: "can be renewed", false: "can't be renewed" }[s.renewable] ?? notKnown))),
       card("Members", table(["Member", "State", "Role", "Version", "Applied"], s.members.map((m) => [
         m.name, name(m.name), badge(m.reachable ? "reachable" : "unreachable"), roleOf(m, s),

@@ -37,6 +37,9 @@ type announcement struct {
 	Time     time.Time `json:"time,omitzero"`
 	Progress
 
+	// Finisher is the admin who waits at this instance for its rules to begin.
+	Finisher string `json:"finisher,omitzero"`
+
 	// ArchiveFault is passed on because only the active instance writes, checks and cuts.
 	ArchiveFault string `json:"archiveFault,omitzero"`
 }
@@ -54,6 +57,9 @@ func (s *Sampler) joinRollCall() (leave func()) {
 	if err != nil {
 		return func() {} // the connection is closed
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listensSince = time.Now()
 	return func() {
 		s.announce(true)
 		_ = sub.Unsubscribe()
@@ -69,6 +75,7 @@ func (s *Sampler) announce(leaving bool) {
 	}
 	own := s.ownAnnouncement()
 	own.Leaving, own.ArchiveFault, own.Time = leaving, s.archiveFault(), time.Now()
+	own.Finisher = s.ownFinisher()
 	if text, err := json.Marshal(own); err == nil {
 		_ = conn.Publish(rollCallSubject, text)
 	}
@@ -88,6 +95,7 @@ func (s *Sampler) hear(m *nats.Msg) {
 	defer s.mu.Unlock()
 	previous, next := s.peers[a.Instance], peer{announcement: a, heardAt: time.Now()}
 	next.skew = skewOf(&previous, &next)
+	s.noteStop(&a)
 	delete(s.peers, a.Instance)
 	if !a.Leaving && len(s.peers) < maxPeers {
 		s.peers[a.Instance] = next

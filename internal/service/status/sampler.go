@@ -69,7 +69,7 @@ type Options struct {
 	// Inspect returns the faults of the journal's stream. It may be nil.
 	Inspect func(*jetstream.StreamInfo) error
 
-	// Concerns returns further checks that fail. It may be nil.
+	// Concerns returns further checks. It may be nil.
 	Concerns func() []api.Concern
 
 	// Archive returns the state of the archive. It may be nil.
@@ -128,6 +128,10 @@ type Sampler struct {
 	activity  outcome // fails while no instance is known to be active
 	holder    string  // of the active instance's lease; empty if it is free
 	leaseRead bool    // holder is known
+
+	listensSince time.Time            // to the roll call
+	stoppedOld   map[string]time.Time // see noteStop
+	finishers    []string             // see RequestFinish
 }
 
 // outcome is the result of the last attempt of a repeated test. The zero value
@@ -159,6 +163,8 @@ func New(opts Options) *Sampler {
 		peers:     map[string]peer{},
 		streams:   map[string]*streamSample{},
 		observers: map[string]observerSample{},
+
+		stoppedOld: map[string]time.Time{},
 	}
 	for _, name := range streamNames() {
 		s.streams[name] = &streamSample{}

@@ -54,6 +54,7 @@ POST /v1/groups/{group}/pause:
 POST /v1/groups/{group}/resume:
   body: '{"actor": "operator", "reason": "maintenance is over"}'
 DELETE /v1/members/{name}: {path: /v1/members/journald-2, status: "409", note: This server is not in a cluster.}
+POST /v1/upgrade: {body: '{"actor": "alice"}'}
 GET /v1/snapshots/{sequence}:
   before: |
     list=$(curl -s "$JOURNALD_SERVER/v1/snapshots")

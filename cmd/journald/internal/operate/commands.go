@@ -1,5 +1,5 @@
 // Package operate has the commands that `journald help` lists under "Operate":
-// an operator's orders, their approval, and the members of a cluster.
+// an operator's orders, their approval, the members of a cluster, and its upgrade.
 package operate
 
 import (
@@ -22,5 +22,6 @@ func Commands(r *cli.Remote) []*cobra.Command {
 		newApprove(r),
 		newReject(r),
 		newMember(r),
+		newFinishUpgrade(r),
 	}
 }

@@ -43,6 +43,7 @@ type CheckReport struct {
 	Components int       `json:"components"`
 	Led        int       `json:"led"` // number of components with a confirmed leader
 	Concerns   []concern `json:"concerns"`
+	Upgrade    string    `json:"upgrade,omitzero"` // reminds of an unfinished one, which is no concern
 
 	code int // State as an exit code; set by summarize
 }
@@ -152,6 +153,9 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 	}
 	report, list := &CheckReport{}, &findings.List{}
 	list.AddOwn(concerns...)
+	if i := slices.IndexFunc(concerns, func(c api.Concern) bool { return c.Name == api.UpgradeCheck }); i >= 0 {
+		report.Upgrade = concerns[i].Detail
+	}
 
 	groups, err := (&cli.GroupReader{Remote: k.Remote}).Groups(ctx, group)
 	if err != nil && !slices.ContainsFunc(concerns, func(c api.Concern) bool { return c.Severity == api.Critical }) {
@@ -273,6 +277,9 @@ func (r *CheckReport) print(out *cli.Printer) error {
 		for _, c := range r.Concerns {
 			text.WriteString(c.State + ": " + c.text() + "\n")
 		}
+	}
+	if r.Upgrade != "" {
+		text.WriteString("note: " + cli.Printable(r.Upgrade) + "\n")
 	}
 	if _, err := io.WriteString(out.Out, text.String()); err != nil {
 		return fmt.Errorf("write the report: %w", err)

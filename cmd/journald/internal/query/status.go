@@ -107,6 +107,9 @@ func printStatus(p *cli.Printer, s *api.Status, readFindings func() (*findings.L
 	}
 	fmt.Fprintf(&text, "Journal:  %s\n%sLeases:   %s\nSeen by:  %s\n",
 		sizeText(s.Size), archiveText(s.Archive), cli.FirstNonEmpty(renewable[s.Renewable], notKnown), cli.Printable(s.Instance))
+	if s.Upgrade != "" {
+		text.WriteString("Upgrade:  " + cli.Printable(s.Upgrade) + "\n")
+	}
 	for _, o := range s.Observers {
 		if o.Skips != "" {
 			text.WriteString("Observer: " + cli.Printable(o.Name+" skips "+o.Skips) + "\n")

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
+	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/projector"
+	"github.com/leadership-journal/journald/replay/export"
+	"github.com/leadership-journal/journald/view"
+)
+
+func takeoverWith(rules int, needs string) journal.Event {
+	return journal.Event{
+		ID: time.Now().Format(time.RFC3339Nano), Source: "projector/other", Group: "_",
+		Data: &journal.Takeover{Instance: "other", Rules: rules, Needs: needs},
+	}
+}
+
+// startAfter starts journald on a journal in which a program with these rules has acted last.
+func (r *registry) startAfter(rules int) {
+	adjust := r.config.AdjustProjector
+	r.config.AdjustProjector = func(n *node.Node, p *projector.Config) {
+		adjust(n, p)
+		_, err := n.Log.Append(r.t.Context(), takeoverWith(rules, ""))
+		require.NoError(r.t, err)
+	}
+	r.restart()
+	r.config.AdjustProjector = adjust
+}
+
+func (r *registry) rules() (rules int) {
+	r.journald.Projector.Read(func(v *view.View) { rules = v.Rules() })
+	return rules
+}
+
+// reminders returns the texts that must name an unfinished upgrade.
+func (r *registry) reminders() []string {
+	token, err := os.ReadFile(filepath.Join(r.dir, "alice"))
+	require.NoError(r.t, err)
+	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.journald.Address(), nil)
+	require.NoError(r.t, err)
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(r.t, err)
+	defer response.Body.Close()
+	page, err := io.ReadAll(response.Body)
+	require.NoError(r.t, err)
+	return []string{string(page), r.try("alice status").out, r.try("alice check").out, r.try("alice check -o json").out}
+}
+
+func requireExit(t *testing.T, got result, code int, text string) {
+	t.Helper()
+	require.Equal(t, code, got.code, "%s%s", got.out, got.err)
+	require.Contains(t, got.out+got.err, text)
+}
+
+func TestFinishUpgrade(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r, log := newRegistry(t), &testenv.LogBuffer{}
+		r.config.Logger = slog.New(slog.NewTextHandler(log, nil))
+		r.startAfter(7)
+		r.play("a leads shop/web s1; restart; wait 5s; alice check")
+		for _, text := range append(r.reminders(), log.String()) {
+			require.Contains(t, text, upgrade.Command)
+		}
+
+		r.play("b publish grant shop/db candidate=b session=s2")
+		requireExit(t, r.try("root adopt"), cli.ExitConflict, upgrade.Command)
+		requireExit(t, r.try("alice finish-upgrade"), cli.ExitUsage, "admin")
+		requireExit(t, r.try("alice finish-upgrade --dry-run"), 0, "unless they do:\n  - b in shop/db\n\n")
+		r.play("wait 5s")
+		require.Equal(t, 7, r.rules())
+
+		requireExit(t, r.try("root finish-upgrade --actor alice"), 0, "counts as led only from its confirm")
+		require.Equal(t, view.Rules, r.rules())
+		takeovers := r.try("root get events --kind takeover -o jsonl")
+		requireExit(t, takeovers, 0, `"finishedBy":"token:root"`)
+		requireExit(t, takeovers, 0, `"needs":"`)
+		for _, text := range r.reminders() {
+			require.NotContains(t, text, upgrade.Command)
+		}
+		requireExit(t, r.try("root finish-upgrade"), 0, "no upgrade to finish")
+		r.play("root verify")
+
+		r.startAfter(8)
+		require.Equal(t, view.Rules, r.rules(), "a release that was started by mistake does not undo it")
+	})
+}
+
+func TestJournalOfAnEarlyReleaseMovesOn(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.startAfter(6)
+		require.Equal(t, view.Rules, r.rules())
+	})
+}
+
+func TestOptionalWaitsForTheFinish(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.config.Settings.Defaults.Policy.Optional = "preview-*"
+		r.startAfter(8)
+		r.play("a leads shop/web s1")
+		requireExit(t, r.try("alice check"), 0, "policy.optional has no effect until then")
+		requireExit(t, r.try("root publish policy shop policy.optional=web actor=root reason=test"), cli.ExitConflict, upgrade.Command)
+		policies := r.try("root get events --kind policy -o jsonl")
+		requireExit(t, policies, 0, "leaderlessAfter")
+		require.NotContains(t, policies.out, "optional")
+
+		// A publisher on NATS, or an old instance, stores it all the same.
+		d := &journal.Policy{Policy: policy.Default(), Order: journal.Order{Actor: "root", Reason: "test"}}
+		d.Policy.Optional = "web"
+		_, err := r.journald.Log.Append(t.Context(), journal.Event{ID: "1", Source: "operator/root", Group: "shop", Data: d})
+		require.NoError(t, err)
+		r.play("wait 1s")
+		r.journald.Projector.Read(func(v *view.View) { require.Empty(t, v.Group("shop").Policy.Optional) })
+
+		r.play("root finish-upgrade; wait 1s")
+		r.journald.Projector.Read(func(v *view.View) { require.True(t, v.Group("shop").Policy.Optional.Covers("preview-1")) })
+	})
+}
+
+// fileWith returns an export of a journal with these events, which are stored now.
+func fileWith(t *testing.T, events ...journal.Event) string {
+	log := &sim.Log{Now: time.Now}
+	_, err := log.Append(t.Context(), events...)
+	require.NoError(t, err)
+	var text bytes.Buffer
+	w := export.NewWriter(&text, export.Options{Last: log.Sequence()})
+	require.NoError(t, w.Write(log.Records))
+	require.NoError(t, w.Close())
+	file := filepath.Join(t.TempDir(), "journal.jsonl")
+	require.NoError(t, os.WriteFile(file, text.Bytes(), 0o600))
+	return file
+}
+
+func TestCommandsDontJudgeNewerRules(t *testing.T) {
+	t.Parallel()
+	s, newer := &testServer{t: t}, takeoverWith(view.Rules+1, "9.9.0")
+	alert := journal.Event{ID: "2", Source: "projector/other", Group: "shop", Data: &journal.Alert{
+		Name: "OfTheFuture", Reason: "a newer rule", Decision: journal.Decision{Projector: 1},
+	}}
+	requireExit(t, s.run("verify", "-f", fileWith(t, takeoverWith(view.Rules, ""), alert)), cli.ExitNegative, "decision")
+
+	file, other := fileWith(t, newer, alert), filepath.Join(t.TempDir(), "policy.yaml")
+	require.NoError(t, os.WriteFile(other, []byte("flapping: 9"), 0o600))
+	for _, command := range []string{"verify -f", "replay -f", "report -f", "whatif --policy " + other + " -f", "restore --drill"} {
+		got := s.run(append(strings.Fields(command), file)...)
+		requireExit(t, got, cli.ExitUnknown, `use journald "9.9.0" or newer`)
+		require.NotContains(t, got.out+got.err, "violation", command)
+	}
+
+	alert.Source = "projector/stranger"
+	requireExit(t, s.run("verify", "-f", fileWith(t, newer, alert)), cli.ExitNegative, "Not all decisions were checked")
+}
+
+func TestServerRefusesNewerRules(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		c := node.Config{Settings: node.Local("one", t.TempDir(), 256<<20), Logger: slog.New(slog.DiscardHandler)}
+		n, err := node.Open(t.Context(), c)
+		require.NoError(t, err)
+		require.NoError(t, n.WaitUntilActive(t.Context()))
+		_, err = n.Log.Append(t.Context(), takeoverWith(view.Rules+1, "9.9.0"))
+		require.NoError(t, err)
+		require.ErrorIs(t, n.Wait(), view.ErrNewerRules, "a running instance stops")
+
+		_, err = node.Open(t.Context(), c)
+		require.ErrorContains(t, err, `use journald "9.9.0" or newer`)
+		require.Equal(t, cli.ExitUsage, cli.ExitCode(t.Context(), err))
+	})
+}

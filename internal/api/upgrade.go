@@ -1,0 +1,30 @@
+package api
+
+// UpgradeCheck is the line of /readyz?verbose that reminds of an unfinished upgrade. It always passes.
+const UpgradeCheck = "upgrade"
+
+// Upgrade tells what finishing an upgrade changes, and what is in its way.
+type Upgrade struct {
+	Rules  int `json:"rules"`  // the version of the rules that the journal follows
+	Newest int `json:"newest"` // the newest one that the answering instance knows
+
+	Changes     []string      `json:"changes"`
+	Unconfirmed []Unconfirmed `json:"unconfirmed"`
+	Instances   []string      `json:"instances"` // those that are ready for the newest rules
+	Obstacles   []string      `json:"obstacles"`
+}
+
+// IsFinished reports whether nothing is left to do.
+func (u *Upgrade) IsFinished() bool { return u.Rules >= u.Newest }
+
+// Unconfirmed is a candidate of an external election that has reported terms, and has confirmed none.
+type Unconfirmed struct {
+	Group     string `json:"group"`
+	Component string `json:"component"`
+	Candidate string `json:"candidate"`
+}
+
+// FinishRequest is the body of POST /v1/upgrade.
+type FinishRequest struct {
+	Actor string `json:"actor,omitzero"` // a verified identity takes its place
+}
