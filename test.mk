@@ -31,7 +31,7 @@ gate: testenv lint test-kube java build elector chaos-workers bin/journald-$(LAS
 	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk ./test/integrations/flink
 	$(GOTEST) -tags servers -run '^Test(RecoveryInKubernetes|RecoveryInZooKeeper|NightIn.*)$$' ./projector/conformance
 	$(GOTEST) -tags servers,faults -run '^Test(Kill|LateEvents|FrozenInAPush)$$' ./test/faults/crash
-	CHAOS_PROGRAM=$(PROGRAM) $(GOTEST) -tags chaos -run 'Majority/two-down|Witnesses|Upgrade/open' ./test/chaos
+	CHAOS_PROGRAM=$(PROGRAM) $(GOTEST) -tags chaos -run 'Majority/two-down|Witnesses|Upgrade/last-three' ./test/chaos
 
 .PHONY: test-all
 test-all: ## install what is missing, and run the tests of all areas, for hours (Debian, as root)
@@ -58,10 +58,12 @@ test-faults: testenv build elector releases ## run the suites with long outages,
 # test/chaos/settings_test.go has the other settings. bca89ea is the last release whose agents know no batches.
 CHAOS_RELEASE ?= bin/journald-$(LAST_RELEASE)
 CHAOS_OLD_AGENT ?= bin/journald-bca89ea
-export CHAOS_RELEASE CHAOS_OLD_AGENT
+# c6eb9402 is the first release to which an upgrade can be taken back.
+CHAOS_FIRST_RELEASE ?= bin/journald-c6eb9402
+export CHAOS_RELEASE CHAOS_FIRST_RELEASE CHAOS_OLD_AGENT
 
 .PHONY: chaos
-chaos: testenv build chaos-workers locker $(CHAOS_RELEASE) $(CHAOS_OLD_AGENT) ## inject faults into clusters in network namespaces, for five minutes (as root)
+chaos: testenv build chaos-workers locker $(CHAOS_RELEASE) $(CHAOS_FIRST_RELEASE) $(CHAOS_OLD_AGENT) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	CHAOS_SEED='$(SEED)' $(GOTEST) -tags chaos -count=1 -timeout 12h -v ./test/chaos
 
 .PHONY: elector

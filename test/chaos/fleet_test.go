@@ -38,9 +38,7 @@ func TestFleet(t *testing.T) {
 		})
 		j.awaitFleet("that", third)
 
-		j.program = programIn(j.t, "CHAOS_OLD_AGENT")
-		j.startAgents()
-		j.program = programIn(j.t, "CHAOS_PROGRAM")
+		j.startAgents(programIn(j.t, "CHAOS_OLD_AGENT"))
 		j.harmless("the released agents lose a member", j.inject(blow{"kill", active, lossShows}))
 		third.stop()
 	})

@@ -32,13 +32,14 @@ import (
 // setup describes a cluster of journald at the beginning of a scenario.
 type setup struct {
 	size       int
-	growsTo    int  // the number of hosts that the clients know, if it is higher
-	identities bool // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
-	targets    bool // in Kubernetes and ZooKeeper
-	released   bool // the members run the last release, and so do some agents
-	callers    bool // with identities, the examples in other languages are workers too
-	smallDisks bool // each member has a file system of its own
-	fastChecks bool // of the workers' database; their reports triple the load
+	growsTo    int    // the number of hosts that the clients know, if it is higher
+	identities bool   // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
+	targets    bool   // in Kubernetes and ZooKeeper
+	release    string // the variable that names the members' first program, if that is a release
+	neverPages bool   // a receiver fails the scenario at a critical alert
+	callers    bool   // with identities, the examples in other languages are workers too
+	smallDisks bool   // each member has a file system of its own
+	fastChecks bool   // of the workers' database; their reports triple the load
 	archive    bool
 	retention  bool // for the next start of a member
 }
@@ -48,6 +49,7 @@ type journald struct {
 	*cluster
 	setup
 	program      string // for the next start of a member
+	pager        string // the URL of the receiver, if there is one
 	authority    *testenv.Authority
 	tokens       map[string]string // by name
 	web          *http.Client
@@ -80,8 +82,11 @@ func withJournald(t *testing.T, s setup, story func(*journald)) {
 				j.run("mount -t tmpfs -o size=1g tmpfs %s", j.data(h))
 			}
 		}
-		if s.released {
-			j.program = programIn(t, "CHAOS_RELEASE")
+		if s.release != "" {
+			j.program = programIn(t, s.release)
+		}
+		if s.neverPages {
+			j.startPager()
 		}
 
 		j.begin()
@@ -174,6 +179,9 @@ func (j *journald) config(h *host, members []*host) string {
 	if j.archive {
 		text += fmt.Sprintf("archive: {location: %s, interval: 2s}\n", j.path("archive"))
 	}
+	if j.pager != "" {
+		text += fmt.Sprintf("notifications: {receivers: [{name: pager, kind: alertmanager, url: %q}]}\n", j.pager)
+	}
 	if j.retention {
 		text += "retention: {keep: 10m}\n"
 	}
@@ -185,10 +193,10 @@ func (j *journald) config(h *host, members []*host) string {
 
 	return text + j.backends.config + fmt.Sprintf(`groups:
   - {name: healthy, policy: {election: managed}, targets: [%s]}
-  - {name: agents, policy: {election: managed}}
+  - {name: agents, policy: {election: managed}, targets: [%s]}
   - {name: pinned, policy: {election: managed, lease: {duration: %s, renewEvery: 3s}}, targets: [%s]}
   - {name: external, targets: [%s]}
-`, j.backends.targets(healthyGroup), pinnedLease, j.backends.targets(pinnedGroup), j.backends.targets(externalGroup))
+`, j.backends.targets(healthyGroup), j.backends.targets(agentGroup), pinnedLease, j.backends.targets(pinnedGroup), j.backends.targets(externalGroup))
 }
 
 // addresses formats the address of each host, and joins them by commas.
