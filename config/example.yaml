@@ -7,6 +7,9 @@
 # listen: 127.0.0.1:8086
 # insecure: false
 
+# Let admins take Go's profiles of this instance at /debug/pprof/.
+# profiling: false
+
 # Additional Host headers to accept on loopback, such as the name of a reverse proxy.
 # hosts: []
 

@@ -72,6 +72,7 @@ func TestExamplesInHelp(t *testing.T) {
 			code int
 			says string
 		}{
+			"is anything wrong?":           {cli.ExitOK, `^OK - `},
 			"who leads?":                   {cli.ExitOK, `demo/web granted web-2`},
 			"who led then?":                {cli.ExitOK, `demo/web confirmed web-1`},
 			"why?":                         {cli.ExitOK, `^web-2 was elected at .* web-1 lost its lease at `},
