@@ -54,7 +54,7 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 	if !f.group.has(feature.Failures) {
 		return
 	}
-	c.endRun(reason, f.view.time)
+	f.group.endRun(c, reason, f.view.time)
 	if reason == reasonJobFinished {
 		f.noteFinished(c)
 	}

@@ -77,8 +77,12 @@ func (t tick) isPeriodAfter(earlier time.Time) bool {
 	return (&jobState{Confirmed: 1, IsByTick: true, Tick: tick{At: earlier}}).isDue(t)
 }
 
-func (j *jobState) noteSuccess(at time.Time) {
-	j.Failed, j.Failure, j.GaveUp = 0, "", failedTicks{}
+// noteSuccess takes the first word of a run's end, since a pause may delay its revoke for days.
+func (j *jobState) noteSuccess(epoch uint64, at time.Time) {
+	if j.Succeeded == epoch {
+		return
+	}
+	j.Succeeded, j.GaveUp = epoch, failedTicks{}
 	if j.Deadline.Within != 0 {
 		j.Deadline = deadlineFrom(at, j.Deadline.Within)
 	}

@@ -34,6 +34,7 @@ func TestJobWithoutASuccess(t *testing.T) {
 		{"a hanging run", begins + twice, "a has been running it"},
 		{"ticks that could not join", begins + givesUp + "wait 1h; " + leaves + "wait 1h; " + leaves, "a has been running it"},
 		{"a pause", begins + ends + "pause; " + twice, "journald resume g"},
+		{"a resume is no success", begins + "pause; " + ends + twice + "resume; ", "no tick has had a run"},
 		{"an exclusion", begins + ends + "exclude b; " + twice, "journald include g b"},
 		{"two ticks of one period", begins + "wait 1h; " + givesUp + "wait 20s; " + givesUp, ""},
 		{"a run in between", "exclude b; " + givesUp + begins + "wait 1h; " + givesUp, ""},

@@ -39,8 +39,9 @@ type jobState struct {
 	// Missed is the first tick since the newest run that was due, and could not start.
 	Missed *missedTick `json:"missed,omitzero"`
 
-	GaveUp   failedTicks `json:"gaveUp,omitzero"`
-	Deadline jobDeadline `json:"deadline,omitzero"`
+	GaveUp    failedTicks `json:"gaveUp,omitzero"`
+	Deadline  jobDeadline `json:"deadline,omitzero"`
+	Succeeded uint64      `json:"succeeded,omitzero"` // the epoch of the last successful run
 	// HasOutlastedEnd is set if the last run is known although the election has ended since.
 	HasOutlastedEnd bool `json:"outlastedEnd,omitzero"`
 }
@@ -303,7 +304,7 @@ func (f *recordApplier) noteMiss(j *jobState, candidate, reason string) {
 }
 
 // endRun takes a reason for the end of the open term. After an orderly one the run has succeeded.
-func (c *Component) endRun(reason string, now time.Time) {
+func (g *Group) endRun(c *Component, reason string, now time.Time) {
 	switch j, t := c.job(), c.Term; {
 	case j == nil || !t.Confirmed || j.Failed == t.Epoch || j.Unstarted == t.Session:
 	case j.HasOutlastedEnd && j.Latest == nil: // the run was forgotten
@@ -312,7 +313,10 @@ func (c *Component) endRun(reason string, now time.Time) {
 	case reason == reasonExpired || reason == reasonLockLost:
 		j.Failed, j.Failure = t.Epoch, t.Candidate+" lost its lease during its run, whose outcome is not known"
 	default:
-		j.noteSuccess(now)
+		j.Failed, j.Failure = 0, ""
+		if g.has(feature.JobDeadlines) {
+			j.noteSuccess(t.Epoch, now)
+		}
 	}
 }
 
