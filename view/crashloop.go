@@ -60,6 +60,9 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 	isShort := g.isShort(c, stopped)
 	if h.Failures == nil || !isShort || c.IsJob() || c.need().IsFinished || (c.lossPage() == nil && g.wasBlindSince(c, h.Failures.Last)) {
 		h.Failures = &failureSeries{Since: stopped}
+		if isShort {
+			h.Failures.Began = t.Began.timeOrZero()
+		}
 	}
 	s := h.Failures
 	name, isRestarted := t.Candidate, s.Count >= rolloutHops

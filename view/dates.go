@@ -170,6 +170,7 @@ func (w dateWalk) handover(h *Handover) {
 	}
 	if h.Failures != nil {
 		w.in("Failures.Since").time(&h.Failures.Since)
+		w.in("Failures.Began").time(&h.Failures.Began)
 		w.in("Failures.Last").time(&h.Failures.Last)
 	}
 	if h.Need != nil {

@@ -23,7 +23,7 @@ func (c *Component) UnhealthyPeriods() (failing, looping Period) {
 		failing = Period{Since: i.From, Until: i.Until}
 	}
 	if s := c.handoverState().Failures; s != nil && s.Relapses >= loopRelapses {
-		looping = Period{Since: s.Since, Until: s.Last}
+		looping = Period{Since: cmp.Or(s.Began, s.Since), Until: s.Last}
 	}
 	return failing, looping
 }
