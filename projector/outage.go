@@ -41,7 +41,7 @@ func (c *Core) mayHaveChangedInOutage(r *journal.Record) bool {
 		return !d.Gap && isSoon && (isLost || (component.Targets[d.Target] != nil && component.Targets[d.Target].Revision == 0))
 	case *journal.Grant:
 		if t := component.Term; t != nil && t.StoppedAt().IsZero() {
-			sign := laterTime(g.LastRepeat(component), c.lapses.provenUntil(g.Reporter(t)))
+			sign := laterTime(g.LastRepeat(component), cmp.Or(c.lapses.signOfReplaced(g, t), c.lapses.provenUntil(g.Reporter(t))))
 			isFromOutage := r.Event.Time.After(o.Since) && r.Event.Time.Before(o.Until) // a term between the two may be lost
 			return isFirstNews && (!sign.IsZero() || isFromOutage) && sign.Before(o.Until)
 		}

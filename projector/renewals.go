@@ -28,6 +28,7 @@ type renewal struct {
 type proof struct {
 	incarnation    string
 	heardAt, until time.Time
+	stored         time.Time // of the heartbeat that was heard last
 
 	resumedAt time.Time // the first heartbeat after a break
 	before    time.Time // the proof up to that break
@@ -71,7 +72,7 @@ func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
 	default:
 		r.proof.until = c.Received
 	}
-	r.proof.heardAt = c.Received
+	r.proof.heardAt, r.proof.stored = c.Received, c.Stored
 	l[c.Key] = r
 }
 

@@ -52,6 +52,17 @@ func (l *lapseTracker) signBeforeOutage(g *view.Group, candidate string) time.Ti
 	return time.Time{}
 }
 
+// signOfReplaced returns the saved sign of a holder whose name a new process has just taken, or zero.
+// A process that has reported for longer may be the new agent of a service that has kept its lock.
+func (l *lapseTracker) signOfReplaced(g *view.Group, t *view.Term) time.Time {
+	k, started := g.Candidates[t.Candidate], l.proofOf(g.Reporter(t)).resumedAt
+	isNew := started.IsZero() || l.clock.own.Sub(started) < time.Duration(g.Policy.Health.StaleAfter)
+	if k != nil && k.SendsHeartbeats && k.Incarnation != t.Incarnation && t.Epoch < l.outage.takeover && isNew {
+		return l.saved.of(g.Name, k.Name)
+	}
+	return time.Time{}
+}
+
 // signAroundOutage is for a holder of which this instance has seen at most one heartbeat. That may be
 // an old one, so it counts by the time at which it was stored.
 func (l *lapseTracker) signAroundOutage(g *view.Group, h view.Holder) time.Time {

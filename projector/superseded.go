@@ -46,7 +46,7 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 	}
 	holder, lastSign := view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}, g.LastRepeat(component)
 	if c.lapses.proofOf(holder).heardAt.IsZero() {
-		lastSign = cmp.Or(lastSign, c.lapses.signBeforeOutage(g, t.Candidate))
+		lastSign = cmp.Or(lastSign, c.lapses.signBeforeOutage(g, t.Candidate), c.lapses.signOfReplaced(g, t))
 	}
 	return &supersededTerm{
 		holder:    holder,
@@ -93,6 +93,9 @@ func (l *lapseTracker) lapsesOfKilled(work *Work) (notes []lapseNote) {
 func (l *lapseTracker) silentSince(t *supersededTerm) time.Time {
 	proof := l.proofOf(t.holder)
 	heardAt := l.clock.toLog(proof.heardAt)
+	if proof.until.IsZero() && !proof.stored.IsZero() && proof.stored.Before(heardAt) {
+		heardAt = proof.stored // a member that starts gets the last heartbeat from the others, however old it is
+	}
 	if last := laterTime(t.lastSign, t.began); proof.heardAt.IsZero() && !t.lastSign.IsZero() && t.until.Sub(last) > t.interval {
 		return last
 	}

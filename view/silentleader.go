@@ -171,17 +171,22 @@ func (d *decider) isLeaderSilent() bool {
 	return g.expectsSigns(t, d.liveness) && d.deadlinePassed(g.lastSeenInLock(c).Add(time.Duration(g.Policy.Health.StaleAfter)))
 }
 
-// wasSilentBeforeTakeover counts an external leader's silence from a heartbeat that an earlier instance has heard.
+// wasSilentBeforeTakeover counts an external leader's silence from a sign that an earlier instance has heard.
 func (d *decider) wasSilentBeforeTakeover() bool {
 	g, live, staleAfter := d.group, &d.liveness, time.Duration(d.group.Policy.Health.StaleAfter)
 	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.ResumedAt) > 2*staleAfter {
 		return false
 	}
-	k := g.Candidates[d.component.Term.Candidate]
-	if k == nil || !k.SendsHeartbeats || live.Proven(k.holderKey(g)).IsZero() {
+	var sign time.Time
+	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
+		sign = live.Proven(k.holderKey(g))
+	} else if g.has(feature.WantedLeaders) {
+		sign = g.LastRepeat(d.component)
+	}
+	if sign.IsZero() {
 		return false
 	}
-	sign := maxTime(live.Proven(k.holderKey(g)), g.lastRecordedSign(d.component))
+	sign = maxTime(sign, g.lastRecordedSign(d.component))
 	grace := max(g.Policy.LeaderlessAfter, g.Policy.Lease.Duration)
 	return sign.Before(live.ResumedAt) && d.deadlinePassed(maxTime(sign.Add(staleAfter), live.ResumedAt.Add(time.Duration(grace))))
 }
