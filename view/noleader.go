@@ -27,9 +27,19 @@ func (d *decider) pageNoLeader() {
 		d.delay = max(d.delay, time.Duration(g.Policy.Health.StaleAfter))
 	}
 	waitBegins := earliest(looping, maxTime(since, g.lockExpiry(c)))
+	if d.continuesIllness() && d.deadlinePassed(waitBegins) {
+		waitBegins = minTime(waitBegins, c.Handover.Illness.Since)
+	}
 	if d.isPageDue(waitBegins) && d.deadlinePassed(d.catchUpTime()) && d.isWanted() && !d.worksWithoutAgent() {
 		d.raiseNoLeaderAlert(earliest(looping, since))
 	}
+}
+
+// continuesIllness reports whether a gap follows an illness that has not paged yet, and whose clock
+// therefore runs on. A successor that is about to confirm gets its time, since the failover has worked.
+func (d *decider) continuesIllness() bool {
+	c := d.component
+	return d.group.isRecentIllness(c.handoverState().Illness, d.now) && c.healthPage() == nil && (c.Term == nil || c.Term.Confirmed)
 }
 
 // mayHaveUnreportedLeader reports whether the lock of a reported election is out of sight, or has a holder without a term.

@@ -163,3 +163,20 @@ func TestStandbyUnfitFollowsItsStandbys(t *testing.T) {
 	s := playScript(t, aLeads+"join c; health b fail; wait 90s; decide; health c fail; wait 90s; decide; health b pass; decide")
 	require.Equal(t, "c", s.Records[len(s.Records)-1].Event.Data.(*journal.Alert).Subject)
 }
+
+func TestOneClockForIllnessAndDowntime(t *testing.T) {
+	const aFails = aReports + "health a fail; health a fail; health a fail; decide; wait 20s; " + aStops
+	requireStates(t, []decisionCase{
+		{"a stop", aFails + "wait 9s | wait 1s", "down | down NoLeader"},
+		{"a successor that fails too", aFails + bReports + "health b fail; wait 9s | wait 1s", "led | led LeaderUnhealthy"},
+		{"a healthy one", aFails + bReports + "health b pass; revoke; wait 29s", "down"},
+	})
+}
+
+func TestTrialDoesNotEndWhileJournaldIsAway(t *testing.T) {
+	s := playScript(t, "policy managed; join a; "+strings.Repeat("decide; confirm; wait 15s; release failed; ", 4)+"decide; confirm; wait 2m")
+	s.Live.Since = s.Now
+	require.Contains(t, s.state(t), "NoLeader")
+	require.NoError(t, s.Play("wait 15s"))
+	require.NotContains(t, s.state(t), "NoLeader")
+}

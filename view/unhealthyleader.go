@@ -16,6 +16,11 @@ type illness struct {
 
 func (i *illness) lasts() bool { return i != nil && i.Until.IsZero() }
 
+// isRecentIllness reports whether a leader has failed its checks lately, and none has passed them since.
+func (g *Group) isRecentIllness(i *illness, now time.Time) bool {
+	return i != nil && !i.Since.IsZero() && (i.lasts() || now.Sub(i.Until) < time.Duration(g.Policy.Health.StaleAfter))
+}
+
 // UnhealthyPeriods returns the newest times in which the leader failed its checks, and in which
 // the leaders were in a crash loop. Each may be zero, and the first has no Until while it lasts.
 func (c *Component) UnhealthyPeriods() (failing, looping Period) {
@@ -35,7 +40,7 @@ func (g *Group) followLeaderHealth(c *Component, now time.Time) {
 		k = g.Candidates[c.Term.Candidate]
 	}
 	i := c.handoverState().Illness
-	isRecent := i != nil && !i.Since.IsZero() && (i.lasts() || now.Sub(i.Until) < time.Duration(g.Policy.Health.StaleAfter))
+	isRecent := g.isRecentIllness(i, now)
 	switch fails := k != nil && (g.isHolderFailing(k) || (isRecent && k.lastHealthRunFailed)); {
 	case fails && !i.lasts():
 		next := &illness{Since: now, From: maxTime(cmp.Or(k.FirstFailure, now), c.Term.Began.timeOrZero()).UTC()}
@@ -88,7 +93,7 @@ func (d *decider) pageUnhealthyLeader() {
 		d.keepPage(page.Name)
 		return
 	}
-	if i := c.handoverState().Illness; !i.lasts() || c.IsSilent() || !d.isHolderFailing() || !d.isPageDue(i.Since) {
+	if i := c.handoverState().Illness; !i.lasts() || c.IsSilent() || !d.failsAgain() || !d.isPageDue(i.Since) {
 		return
 	}
 	name := alertLeaderUnhealthy
@@ -100,6 +105,16 @@ func (d *decider) pageUnhealthyLeader() {
 	d.raiseAlert(name, cmp.Or(c.Term.Held, c.Epoch), d.describeUnhealthyLeader)
 }
 
+// failsAgain reports whether the leader continues an illness, for which one failed run is enough.
+func (d *decider) failsAgain() bool {
+	k := d.group.Candidates[d.component.Term.Candidate]
+	return k != nil && (k.lastHealthRunFailed || d.group.isHolderFailing(k))
+}
+
 func (d *decider) describeUnhealthyLeader() string {
-	return d.component.Term.Candidate + " is unhealthy: " + d.healthFailureReason() + "; " + d.whyLeaderStays()
+	k, reason := d.group.Candidates[d.component.Term.Candidate], d.healthFailureReason()
+	if !d.isHolderFailing() {
+		reason = truncate(k.failedCheckText())
+	}
+	return k.Name + " is unhealthy: " + reason + "; " + d.whyLeaderStays()
 }

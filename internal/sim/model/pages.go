@@ -17,7 +17,7 @@ func (m *Model) isLed(c *component) bool {
 func (m *Model) wantPages(c *component, want map[string]bool) {
 	unhealthy := m.unhealthyLeaderPage(c)
 	for name, isDue := range map[string]bool{
-		"NoLeader":        m.isPageDue(m.overdueSince(c)) && !m.awaitsFirstConfirm(c) && !m.worksWithoutAgent(c),
+		"NoLeader":        m.isPageDue(m.withoutWorkSince(c)) && !m.awaitsFirstConfirm(c) && !m.worksWithoutAgent(c),
 		"LeaderSilent":    m.isLeaderSilent(c) && (c.term.silence == nil || c.lossPage() == 0),
 		"SoleUnhealthy":   unhealthy == "SoleUnhealthy",
 		"YieldBlocked":    unhealthy == "YieldBlocked",
@@ -26,6 +26,16 @@ func (m *Model) wantPages(c *component, want map[string]bool) {
 		raised := c.alerts[name]
 		want[name] = !c.hasEnded && (isDue || raised != 0) && !m.hasRecovered(c, raised)
 	}
+}
+
+// withoutWorkSince extends a gap by the illness before it, unless that has its own page.
+func (m *Model) withoutWorkSince(c *component) time.Time {
+	since, i := m.overdueSince(c), c.illness
+	isRecent := !i.since.IsZero() && !m.hasTimedOut(i.until, m.policy.Health.StaleAfter)
+	if isRecent && i.since.Before(since) && !since.After(m.now) && !c.hasHealthPage() && (c.term == nil || c.term.confirmed) {
+		return i.since
+	}
+	return since
 }
 
 func (m *Model) isPageDue(since time.Time) bool {
@@ -48,7 +58,7 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 		return m.worksWithoutAgent(c)
 	}
 	// An instance that has just taken over needs one lease to learn whether the holder is alive.
-	k, isUnproven := m.candidate(t.Candidate), t.confirmSequence < raised && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
+	k, isUnproven := m.candidate(t.Candidate), (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
 	if m.isManaged() && (isUnproven || !m.leaseEnd(t).IsZero() || k.process() != t.Process) {
 		return false
 	}
@@ -91,7 +101,7 @@ func (m *Model) updateIllness(c *component) {
 // unhealthyLeaderPage returns the name of the page that is due, or "".
 func (m *Model) unhealthyLeaderPage(c *component) string {
 	switch t := c.term; {
-	case !m.isLed(c) || c.hasHealthPage() || t.silence != nil || !m.isFailing(m.candidate(t.Candidate)) || !m.isPageDue(c.illness.since):
+	case !m.isLed(c) || c.hasHealthPage() || t.silence != nil || !c.illness.until.IsZero() || !m.isPageDue(c.illness.since):
 		return ""
 	case t.electedWhileFailing:
 		return "SoleUnhealthy"
