@@ -29,7 +29,7 @@ func frequent() []Data {
 		&Watch{Target: "zk", Revision: 7}, &Watch{Target: "zk", Entry: &LeaderInfo{Session: "S-1"}},
 		&Push{Target: "cm", Intent: 4, Attempt: 1, Outcome: OK, Revision: 8, Decision: Decision{Projector: 3, Basis: 1}},
 		&Push{Target: "cm", Intent: 4, Attempt: 2, Outcome: Failed, Error: "refused", Permanent: true, RetryAfter: policy.Duration(time.Second), Decision: decision},
-		&Alert{Name: "NoLeader", Reason: "nobody", Decision: decision}, &Clear{Name: "NoLeader", Reason: "jm-1", Decision: decision},
+		&Alert{Name: "NoLeader", Reason: "nobody", Decision: decision}, &Clear{Name: "NoLeader", Reason: "jm-1", Led: true, Decision: decision},
 	}
 }
 

@@ -27,7 +27,7 @@ func (d *decider) pageNoLeader() {
 		d.delay = max(d.delay, time.Duration(g.Policy.Health.StaleAfter))
 	}
 	waitBegins := earliest(looping, maxTime(since, g.lockExpiry(c)))
-	if d.continuesIllness() && d.deadlinePassed(waitBegins) {
+	if d.continuesIllness() && d.deadlinePassed(waitBegins.Add(lateReportsWithin)) {
 		waitBegins = minTime(waitBegins, c.Handover.Illness.Since)
 	}
 	if d.isPageDue(waitBegins) && d.deadlinePassed(d.catchUpTime()) && d.isWanted() && !d.worksWithoutAgent() {

@@ -68,8 +68,10 @@ func (d *decider) hasRecovered(raised uint64) bool {
 		return false
 	case t == nil, !g.isLed(c) && !t.HasLapsed() && g.hasObservedLeader(c):
 		return g.hasObservedLeader(c) && !c.handoverState().Illness.lasts()
-	case !d.leaseExpiredSince().IsZero(), (t.ConfirmedBy < raised || t.HasLapsed() || t.Began.timeOrZero().Before(d.liveness.Since)) && !d.isLeaseRenewed():
+	case !d.leaseExpiredSince().IsZero(), t.HasLapsed() && !d.isLeaseRenewed():
 		return false
+	case (t.ConfirmedBy < raised || t.Began.timeOrZero().Before(d.liveness.Since)) && !d.isLeaseRenewed():
+		return false // a takeover gives every holder a new lease, which proves nothing
 	case t.HasLapsed(): // it has renewed its lease after all, which only the end of the page records
 		return t.Confirmed && !t.Released && g.Policy.Election == policy.Managed && g.HolderLeft(t) == 0
 	case !g.isLed(c):

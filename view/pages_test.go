@@ -46,6 +46,10 @@ func TestWanted(t *testing.T) {
 	)
 	requireStates(t, []decisionCase{
 		{"forget outranks a candidate", aReports + "release; wait 30s | withdraw ends=true", "down NoLeader | not-wanted"},
+		{
+			"and ends all warnings", aLeads + "grant b S2; confirm; transfer a force=true; decide; wait 80s | withdraw ends=true",
+			"led OverlappingTerms YieldIgnored | not-wanted",
+		},
 		{"until somebody joins", aReports + "withdraw ends=true; " + aStops + "wait 1h; join b; wait 29s | wait 1s", "down | down NoLeader"},
 		{"a standby outranks finished", aReports + "join b heartbeats=true; revoke finished; wait 30s", "down NoLeader"},
 		{"the one that has finished does not", aReports + "revoke finished; wait 1h", "not-wanted"},

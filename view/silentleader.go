@@ -180,7 +180,7 @@ func (d *decider) wasSilentBeforeTakeover() bool {
 	var sign time.Time
 	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
 		sign = live.Proven(k.holderKey(g))
-	} else if g.has(feature.WantedLeaders) {
+	} else {
 		sign = g.LastRepeat(d.component)
 	}
 	if sign.IsZero() {

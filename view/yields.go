@@ -254,7 +254,7 @@ func (c *Component) hasNewTransfer(now time.Time) bool { return c.pendingTransfe
 // because it may have to restart and wait for the end of its session.
 func (d *decider) updateYieldIgnoredAlert() {
 	t := d.component.Term
-	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() {
+	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() || d.group.isRetired(d.component) {
 		d.clearAlert(alertYieldIgnored, "the leader has stepped down", 0)
 		return
 	}

@@ -79,7 +79,8 @@ func TestAddressReturnsAfterTheGoodbyeOfAnOlderVersion(t *testing.T) {
 		virtual.Run(t, name, func(t *testing.T) {
 			r := newRegistry(t)
 			object := r.addGroup("shop", "web", quickPolicy())
-			r.play("restart; %s; a leads shop/web 1; %s; wait 70s", agentJoins, agentLeaves)
+			r.startAfter(8)
+			r.play("%s; a leads shop/web 1; %s; wait 70s", agentJoins, agentLeaves)
 			require.Equal(t, "a:80", shownIn(object, "web"))
 
 			var goodbye []journal.Event

@@ -25,7 +25,7 @@ func TestReportOfTimeWithoutWork(t *testing.T) {
 	}{
 		"a full disk":                   {leads + "wait 100s; " + strings.Repeat(fails, 10) + "health a pass", 460, 0, 300},
 		"one failed run":                {leads + fails + "health a pass", 90, 0, 0},
-		"a crash loop":                  {strings.Repeat(leads+"wait 15s; revoke failed; wait 1s; ", 5) + leads, 135, 5, 60},
+		"a crash loop":                  {strings.Repeat(leads+"wait 15s; revoke failed; wait 1s; ", 5) + leads, 135, 5, 75},
 		"downtime stays after forget":   {stops + "wait 1h; withdraw session=S3 ends=true", 100, 3800, 0},
 		"and after optional is set":     {stops + "policy optional=*", 100, 200, 0},
 		"and after the upgrade":         {"takeover 8; " + stops + "takeover 9", 100, 200, 0},

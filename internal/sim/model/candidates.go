@@ -129,6 +129,7 @@ func (m *Model) join(d *journal.Join) string {
 	if k.joinSequence == 0 || (k.absence.Departed && k.absence.silence.sequence > k.lastReportSequence) {
 		k.joinedAt = m.now
 	}
+	m.resumeTerms(k)
 	switch {
 	case k.incarnation != d.Incarnation:
 		// This is a new process, so the state of the previous one is discarded.

@@ -210,7 +210,7 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 // leads long after it was told to step down.
 func (m *Model) needsYieldIgnoredAlert(c *component) bool {
 	t := c.term
-	if t.yield == nil || t.released {
+	if t.yield == nil || t.released || c.hasEnded {
 		return false
 	}
 

@@ -38,6 +38,9 @@ func (m *Model) forget(c *component, d *journal.Forget) {
 	delete(m.components, c.name)
 	for _, name := range d.Candidates {
 		for _, c := range m.components { // as after a leave
+			if t := c.term; t != nil && t.Candidate == name && !m.isHeld(t) {
+				t.wasLeft = true
+			}
 			delete(c.failedToConfirm, m.candidate(name).process())
 		}
 		delete(m.candidates, name)

@@ -32,7 +32,7 @@ func (m *Model) wantPages(c *component, want map[string]bool) {
 func (m *Model) withoutWorkSince(c *component) time.Time {
 	since, i := m.overdueSince(c), c.illness
 	isRecent := !i.since.IsZero() && !m.hasTimedOut(i.until, m.policy.Health.StaleAfter)
-	if isRecent && i.since.Before(since) && !since.After(m.now) && !c.hasHealthPage() && (c.term == nil || c.term.confirmed) {
+	if isRecent && i.since.Before(since) && m.now.Sub(since) >= 2*time.Second && !c.hasHealthPage() && (c.term == nil || c.term.confirmed) {
 		return i.since
 	}
 	return since

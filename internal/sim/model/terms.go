@@ -88,6 +88,15 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	return "applied"
 }
 
+// resumeTerms is called at a join. In an external election the candidate may have kept its locks since its leave.
+func (m *Model) resumeTerms(k *candidate) {
+	for _, c := range m.components {
+		if t := c.term; t != nil && k.hasLeft && k.isHolderOf(t) && t.confirmed && !t.released && !m.isManaged() {
+			t.workingSince, t.stoppedAt = m.now, time.Time{}
+		}
+	}
+}
+
 // reopen is called when somebody contends for the component.
 func (c *component) reopen() {
 	if c.hasEnded {

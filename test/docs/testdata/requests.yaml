@@ -65,3 +65,4 @@ GET /v1/snapshots/{sequence}:
   options: -o snapshot
 GET /v1/replay: {query: "?group=demo"}
 GET /v1/watch: {options: -N, query: "?group=demo&from=seq:1"}
+GET /debug/pprof/{name}: {path: /debug/pprof/heap, status: "404", note: This server has profiles off.}
