@@ -393,12 +393,12 @@ func TestWatchedTable(t *testing.T) {
 	lines := bufio.NewReader(reader)
 	header, err := lines.ReadString('\n')
 	require.NoError(t, err)
-	require.Regexp(t, `^COMPONENT +STATE +HOLDER +ADDRESS +EPOCH +AGE +ALERTS +TIME\n$`, header)
+	require.Regexp(t, `^COMPONENT +STATE +HOLDER +ADDRESS +EPOCH +AGE +ALERTS +TIME +AVAILABILITY\n$`, header)
 	for _, want := range []string{"granted", "confirmed"} {
 		row, err := lines.ReadString('\n')
 		require.NoError(t, err)
 		require.Equal(t, strings.Index(header, "STATE"), strings.Index(row, want), row)
-		require.Regexp(t, `^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\n$`, row[strings.Index(header, "TIME"):])
+		require.Regexp(t, `^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ +(down|led)\n$`, row[strings.Index(header, "TIME"):])
 		if want == "granted" {
 			s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1:8080")
 		}

@@ -130,8 +130,8 @@ func TestForgetEndsTheAlertsOfADeadLeader(t *testing.T) {
 		policy policy.Policy
 		lines  []string
 	}{
-		"YieldBlocked":  {quickPolicy(), []string{agentJoins, "a leads shop/web 1", fails, "wait 1s", agentLeaves}},
-		"SoleUnhealthy": {managed, []string{fails, agentJoins}},
+		"YieldBlocked":       {quickPolicy(), []string{agentJoins, "a leads shop/web 1", fails, "wait 2s", agentLeaves}},
+		"GrantedUnconfirmed": {managed, []string{fails, agentJoins}},
 		"YieldIgnored": {quickPolicy(), []string{
 			agentJoins, "a leads shop/web 1", "b publish join shop candidate=b incarnation=1 components=web",
 			"b publish health shop candidate=b incarnation=1 check=disk status=pass", fails, "wait 1s", agentLeaves,
@@ -139,7 +139,7 @@ func TestForgetEndsTheAlertsOfADeadLeader(t *testing.T) {
 	} {
 		virtual.Run(t, alert, func(t *testing.T) {
 			r := newRegistry(t)
-			c.policy.Health.FailureThreshold = 1
+			c.policy.Health.FailureThreshold, c.policy.LeaderlessAfter = 1, policy.Duration(time.Second)
 			r.addGroup("shop", "web", c.policy)
 			r.play("restart; %s; wait 90s", strings.Join(c.lines, ";"))
 			require.Contains(t, r.alerts("shop", "web"), alert)
@@ -176,7 +176,7 @@ func TestForgetEndsTheAlertsOfARefusingTarget(t *testing.T) {
 			r.play("restart; a leads shop/web 1; a publish revoke shop/web session=1 reason=shutdown")
 			if when == "before" {
 				setGone(true)
-				r.play("wait 2m")
+				r.play("a publish withdraw shop/web session=1 reason=shutdown; wait 2m")
 				require.Contains(t, r.alerts("shop", "web"), "TargetFailing")
 			}
 			r.play("alice forget shop --all; wait 1s")

@@ -40,9 +40,9 @@ func TestReport(t *testing.T) {
 
 	table := s.run("report", "--from", "7d")
 	require.Zero(t, table.code, table.err)
-	require.Regexp(t, `^COMPONENT +AVAILABILITY +DOWNTIME +LONGEST +UNOBSERVED +FAILOVERS +HANDOVERS +UNCLEAR +CAUSES\n`+
-		`shop/web +\d?\d\.\d{3}% +\S+s +\S+s +0s +1 +1 +1 +=cmd.* \(1\), lost \(1\), released \(1\)\n`+
-		`shop/api +100.000% +0s +0s +0s +0 +0 +0 +-\n$`, table.out)
+	require.Regexp(t, `^COMPONENT +AVAILABILITY +DOWNTIME +LONGEST +UNOBSERVED +FAILOVERS +HANDOVERS +UNCLEAR +CAUSES +UNHEALTHY\n`+
+		`shop/web +\d?\d\.\d{3}% +\S+s +\S+s +0s +1 +1 +1 +=cmd.* \(1\), lost \(1\), released \(1\) +0s\n`+
+		`shop/api +100.000% +0s +0s +0s +0 +0 +0 +- +0s\n$`, table.out)
 	require.Contains(t, table.err, "The journal begins at")
 
 	lines, err := csv.NewReader(strings.NewReader(s.must("report", "-o", "csv"))).ReadAll()

@@ -186,7 +186,7 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 		return "duplicate"
 	}
 
-	if !granted.confirmed && !granted.hasLapsed && m.isHeld(granted) {
+	if !granted.confirmed && !granted.hasLapsed && (m.isHeld(granted) || (!m.isManaged() && granted.stoppedAt.IsZero())) {
 		granted.workingSince = m.now
 	}
 	if k := m.candidate(d.Candidate); !granted.confirmed && granted.yield == nil && k.health != "fail" && !k.lastHealthRunFailed() {

@@ -24,6 +24,7 @@ type Listing struct {
 	Rows      []Row
 	EmptyText string // message on standard error for an empty list
 	Footnote  string // message on standard error after any list
+	AfterTime int    // number of columns that are newer than a watch's TIME, which keeps its place
 }
 
 // Heading is a [Column] without its cell function. It lets listing and printer
@@ -81,9 +82,10 @@ func NewListing[T any](values []T, columns []Column[T], name func(*T) string) *L
 
 // AddTime adds a column with the time of the rows at the end.
 func (l *Listing) AddTime(at time.Time) {
-	l.Columns = append(l.Columns, Heading{Header: "TIME", TimeDependent: true})
+	place := len(l.Columns) - l.AfterTime
+	l.Columns = slices.Insert(l.Columns, place, Heading{Header: "TIME", TimeDependent: true})
 	for i := range l.Rows {
-		l.Rows[i].Cells = append(l.Rows[i].Cells, at.UTC().Format(time.RFC3339))
+		l.Rows[i].Cells = slices.Insert(l.Rows[i].Cells, place, at.UTC().Format(time.RFC3339))
 	}
 }
 

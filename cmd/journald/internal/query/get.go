@@ -201,6 +201,7 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), ComponentRow: r}
 	}
 	l := cli.NewListing(leaders, g.leaderColumns(g.At.Now()), func(r *leaderRow) string { return r.About })
+	l.AfterTime = 1
 	// Scripts and watches need columns that don't depend on the rows.
 	if g.format == "table" && !g.noHeaders && !g.follow && slices.ContainsFunc(leaders, isLock) {
 		narrowLeaders(l)
