@@ -20,7 +20,7 @@ import (
 // readable only by the owner.
 //
 // LoadKey refuses a file that other users can read or write, since they could
-// sign in the name of this instance.
+// sign in the name of this instance. A key in a Secret of Kubernetes may have any mode.
 func LoadKey(file, instance string) (*seal.Key, error) {
 	key, err := readKey(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +50,7 @@ func readKey(file string) (*seal.Key, error) {
 	switch mode := info.Mode(); {
 	case !mode.IsRegular():
 		return nil, errors.New("it is not a regular file; seal.key names another")
-	case mode.Perm()&groupAndOtherPerms != 0 && runtime.GOOS != "windows":
+	case mode.Perm()&groupAndOtherPerms != 0 && runtime.GOOS != "windows" && !isFromSecret(file):
 		// Windows has no such file permissions.
 		return nil, fmt.Errorf("its mode is %#o, so that others may read or change it; "+
 			"chmod 600 makes it private again (where a volume of Kubernetes has opened it "+
@@ -72,6 +72,13 @@ func readKey(file string) (*seal.Key, error) {
 			err)
 	}
 	return key, nil
+}
+
+// isFromSecret recognizes the link with which a kubelet presents a key of a Secret. Root owns
+// that file, so journald can read it only through a wider mode, and no other pod sees it.
+func isFromSecret(file string) bool {
+	target, err := os.Readlink(file)
+	return err == nil && target == filepath.Join("..data", filepath.Base(file))
 }
 
 // withoutPath removes the path from an error of package os, since LoadKey adds

@@ -70,3 +70,19 @@ func TestInvalidKeyIsRejected(t *testing.T) {
 	_, err = ledger.LoadKey(filepath.Join(dir, "plain", "seal.key"), "j-1")
 	require.ErrorContains(t, err, "not a directory")
 }
+
+func TestKeyFromASecret(t *testing.T) {
+	dir := t.TempDir()
+	stored, presented, other := filepath.Join(dir, "..data", "seal.key"), filepath.Join(dir, "seal.key"), filepath.Join(dir, "other")
+	key, err := ledger.LoadKey(stored, "j-1")
+	require.NoError(t, err)
+	require.NoError(t, os.Chmod(stored, 0o644))
+	require.NoError(t, os.Symlink("..data/seal.key", presented))
+	require.NoError(t, os.Symlink(stored, other))
+
+	loaded, err := ledger.LoadKey(presented, "j-1")
+	require.NoError(t, err)
+	require.Equal(t, key.Secret(), loaded.Secret())
+	_, err = ledger.LoadKey(other, "j-1")
+	require.ErrorContains(t, err, "its mode is 0644")
+}
