@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -67,6 +68,9 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	report := s.opts.Status.Report()
+	if len(report.Streams) > 0 && len(report.Streams[0].Copies) > 0 {
+		w.Header().Set(api.CopiesHeader, strconv.Itoa(len(report.Streams[0].Copies)))
+	}
 	checks := s.readinessChecks(&report)
 	status, summary := http.StatusOK, "ready"
 	for _, c := range checks {

@@ -14,6 +14,9 @@ var (
 // ErrCredentialFiles is the error of a reload that has applied the configuration.
 var ErrCredentialFiles = errors.New("the configuration is reloaded, but files with credentials can't be read in full")
 
+// CopiesHeader is on the answers of /readyz while the number of the journal's copies is known. Those that are away count too.
+const CopiesHeader = "Journald-Copies"
+
 // Status is the state of journald itself, as one instance sees it.
 type Status struct {
 	Instance string   `json:"instance"` // the instance that answers

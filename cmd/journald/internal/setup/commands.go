@@ -11,7 +11,7 @@ import (
 // Commands returns the commands of this group.
 func Commands(r *cli.Remote) []*cobra.Command {
 	return []*cobra.Command{
-		newConfig(r.Process),
+		newConfig(r.Process, r),
 		newObserve(r.Process),
 		newToken(r.Process),
 		newAuth(r),

@@ -13,7 +13,7 @@ import (
 // newConfig returns `journald config`. Its subcommands show and validate merge
 // the file, the environment and the flags just as `journald serve` does, so
 // that a configuration can be inspected without starting a server.
-func newConfig(p *cli.Process) *cobra.Command {
+func newConfig(p *cli.Process, remote *cli.Remote) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "config",
 		Short: "Show, validate or create a configuration",
@@ -23,7 +23,7 @@ func newConfig(p *cli.Process) *cobra.Command {
 		},
 	}
 
-	c.AddCommand(newConfigShow(p), newConfigValidate(p), &cobra.Command{
+	c.AddCommand(newConfigShow(p), newConfigValidate(p, remote), &cobra.Command{
 		Use:   "example",
 		Short: "Print an example file with every key",
 		Args:  cobra.NoArgs,
@@ -69,11 +69,14 @@ func configColumns() []cli.Column[config.Value] {
 	}
 }
 
-func newConfigValidate(p *cli.Process) *cobra.Command {
+func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 	var file string
 	c := &cobra.Command{
-		Use:     "validate [FILE]",
-		Short:   "List all problems of a configuration",
+		Use:   "validate [FILE]",
+		Short: "List all problems of a configuration",
+		Long: "List all problems of a configuration. With the flag --server, also refuse a nats.replicas that is\n" +
+			"lower than the number of copies of that server's journal. This sends no credentials and verifies no\n" +
+			"certificate, and a server that does not answer within --timeout only causes a warning.",
 		Example: "  journald config validate journald.yaml",
 		Args:    fileArgument(&file),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -90,6 +93,11 @@ func newConfigValidate(p *cli.Process) *cobra.Command {
 			// accepted such files. Validation is stricter.
 			if refused := effective.Refused(); len(refused) > 0 {
 				return refused
+			}
+			if c.Flags().Changed("server") && effective.NATS.URL == "" {
+				if err := checkReplicas(c.Context(), p.Err, remote, effective.NATS.Replicas); err != nil {
+					return err
+				}
 			}
 
 			fmt.Fprintf(p.Err, "The configuration is valid: %s.\n",
