@@ -37,7 +37,7 @@ test-cluster: build ## run the image and the manifests on a cluster of three nod
 	@$(MAKE) --no-print-directory image DIST=bin/cluster/dist PLATFORMS=linux/$$(go env GOARCH)
 	go -C kube build -modfile=newest.mod -ldflags=-s -o '$(abspath bin/cluster/operator)' ./internal/cmd/operator
 	PATH="$(abspath bin/cluster/tools/bin):$$PATH" go test -tags release -vet=off -count=1 \
-		-timeout 30m -exec '$(abspath test/release/cluster/isolate)' -run TestCluster $(TESTFLAGS) ./test/release/cluster
+		-timeout 45m -exec '$(abspath test/release/cluster/isolate)' -run TestCluster $(TESTFLAGS) ./test/release/cluster
 
 .PHONY: bench-cluster
 bench-cluster: build ## measure failovers after crashes on real kubelets (Debian, as root, with micromamba)

@@ -48,6 +48,14 @@ rbac:
   create: true
   causes: true # lets the observer read what has happened to the pod, the workload and the node of a leader, and so also prove its crash and tell an outage from an uninstall
 
+# Before an upgrade or a rollback, a Job refuses an invalid config and fewer
+# replicas than the cluster has members.
+preflight:
+  enabled: true
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {cpu: 500m, memory: 256Mi}
+
 networkPolicy:
   enabled: true
   clients: # may reach the API

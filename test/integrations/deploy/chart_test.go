@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
@@ -49,8 +51,8 @@ metadata:
 	s := newShell(t)
 	noise := regexp.MustCompile(`(?m)^(# Source: .*)?\n`) // differs between versions of Helm
 	for base, text := range map[string]string{
-		"single":     namespace + s.Run(template),
-		"cluster":    namespace + s.Run(template+"--set replicas=3"),
+		"single":     namespace + s.Run(template+"--no-hooks"),
+		"cluster":    namespace + s.Run(template+"--no-hooks --set replicas=3"),
 		"monitoring": s.Run(template + "--set monitoring.enabled=true -s templates/monitoring.yaml"),
 	} {
 		docpage.CheckGeneratedFile(t, root+"deploy/kubernetes/"+base+"/journald.yaml", header+noise.ReplaceAllString(text, ""))
@@ -89,7 +91,7 @@ config: {tls: null, auth: null, nats: null, defaults: {policy: null}, groups: [{
 	require.Contains(t, s.Run(template+"-f values.yaml"), " image: localhost:5000/journald:"+tag+"\n")
 
 	policy := s.Run(template + "--set-json 'networkPolicy.clients=[]' -s templates/networkpolicy.yaml")
-	require.NotContains(t, policy, "8086", "a rule without peers would admit all")
+	require.Equal(t, 1, strings.Count(policy, "8086"), "only the hook has a rule, since one without peers would admit all")
 }
 
 func TestValuesOfThePod(t *testing.T) {
@@ -117,6 +119,29 @@ serviceAccount: {name: leaders, annotations: {role: reader}}`)
 	require.Equal(t, "HTTPS_PROXY", container.Env[1].Name)
 
 	require.NotContains(t, s.Run(template+"-f values.yaml --set serviceAccount.create=false"), "\nkind: ServiceAccount")
+}
+
+// test/release/cluster runs the hook, but has no NetworkPolicies and no service mesh.
+func TestPodOfTheHook(t *testing.T) {
+	s := newShell(t)
+	s.Write("values.yaml", `podLabels: {sidecar.istio.io/inject: "true", app.kubernetes.io/name: leader-journald}
+extraEnv: [{name: A, value: a}, {name: B, valueFrom: {secretKeyRef: {name: later, key: b}}}]`)
+	render := func(file string) string { return s.Run(template + "-f values.yaml -s templates/" + file) }
+	var job batchv1.Job
+	var policy networkingv1.NetworkPolicy
+	require.NoError(t, yaml.UnmarshalStrict([]byte(strings.Split(render("preflight.yaml"), "---\n")[2]), &job))
+	require.NoError(t, yaml.UnmarshalStrict([]byte(render("networkpolicy.yaml")), &policy))
+
+	pod := job.Spec.Template
+	require.NotSubset(t, pod.Labels, policy.Spec.PodSelector.MatchLabels, "it is no replica")
+	require.Subset(t, pod.Labels, policy.Spec.Ingress[1].From[0].PodSelector.MatchLabels)
+	require.Equal(t, "false", pod.Labels["sidecar.istio.io/inject"])
+	require.Empty(t, pod.Spec.ServiceAccountName, "the chart's account does not exist at Argo CD's first sync")
+	require.True(t, *pod.Spec.Containers[0].Env[2].ValueFrom.SecretKeyRef.Optional)
+	require.NotContains(t, render("statefulset.yaml"), "optional")
+
+	require.Contains(t, s.Run(template+"--set preflight=null"), "kind: Job")
+	require.NotContains(t, s.Run(template+"--set preflight.enabled=false"), "helm.sh/hook")
 }
 
 // Argo CD renders as helm template does, with the cluster's --api-versions.

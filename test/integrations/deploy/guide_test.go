@@ -54,6 +54,11 @@ func TestHelm(t *testing.T) {
 	c.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
 
+	const validate = "journald config validate --timeout 2s --server "
+	c.Await("! "+validate+"https://127.0.0.1:8086,http://127.0.0.1:8086", "…replicas can't be lowered from 3 to 1…")
+	require.Contains(t, c.Run(validate+"http://127.0.0.1:8099 2>&1"), "nats.replicas is not compared")
+
+	c.reportRunning("journald", "journald")
 	_, err := c.Try("helm upgrade journald -n journald --set replicas=1 " + chart)
 	require.ErrorContains(t, err, "replicas can't be lowered")
 }

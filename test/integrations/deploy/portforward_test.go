@@ -38,9 +38,9 @@ func (c *cluster) reportRunning(namespace, name string) {
 
 	set.Status = appsv1.StatefulSetStatus{
 		ObservedGeneration: set.Generation,
-		Replicas:           1,
-		ReadyReplicas:      1,
-		UpdatedReplicas:    1,
+		Replicas:           *set.Spec.Replicas,
+		ReadyReplicas:      *set.Spec.Replicas,
+		UpdatedReplicas:    *set.Spec.Replicas,
 	}
 	c.request("PUT", statefulSetPath(namespace, name)+"/status", set, nil)
 }

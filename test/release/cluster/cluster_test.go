@@ -65,6 +65,7 @@ func TestCluster(t *testing.T) {
 	t.Run("three replicas", testThreeReplicas)
 	t.Run("service", testService)
 	t.Run("programs", testPrograms)
+	t.Run("slips", testSlips)
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
 	t.Run("identities", testIdentities)
@@ -115,7 +116,7 @@ func (i installation) awaitLeader(candidate string) {
 }
 
 func (i installation) requireNoCrash(t *testing.T) {
-	restarts := i.kubectl("get pods -o jsonpath={..restartCount}")
+	restarts := i.kubectl("get pods -l app.kubernetes.io/name=leader-journald -o jsonpath={..restartCount}")
 	require.Regexp(t, `^0( 0)*$`, restarts)
 }
 
@@ -233,4 +234,8 @@ func testIdentities(t *testing.T) {
 	const curl = "curl -s --cacert ca.crt https://localhost:8086/v1/events?group=shop"
 	s.Await(curl, `…"status":401…`)
 	s.Await(curl+" --oauth2-bearer $(cat admin.token)", "…kubernetes:default/default…")
+
+	// The chart's hook has neither an identity nor the CA.
+	_, err := s.Try("kubectl exec client -- journald config validate --server https://journald.leaders:8086")
+	require.ErrorContains(t, err, "replicas can't be lowered from 3 to 1")
 }

@@ -12,6 +12,10 @@
 {{- with .Values.serviceAccount.name }}{{ quote . }}{{ else }}{{ include "journald.name" . }}{{ end -}}
 {{- end }}
 
+{{- define "journald.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+
 {{- define "journald.labels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

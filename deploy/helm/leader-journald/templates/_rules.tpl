@@ -69,6 +69,7 @@
 
 {{/* A role with .rules and its binding: in .namespace, or else in the cluster. */}}
 {{- define "journald.role" -}}
+{{- include "journald.requireNamespace" . -}}
 {{- $name := printf "%s:%s:%s" .root.Release.Namespace (include "journald.name" .root) .purpose -}}
 {{- $role := ternary "ClusterRole" "Role" (empty .namespace) -}}
 {{- range $kind := list $role (print $role "Binding") }}

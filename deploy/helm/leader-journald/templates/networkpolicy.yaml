@@ -15,6 +15,12 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "journald.labels" . | nindent 14 }}
+    {{- /* The next change needs this rule, even if the present one has skipped the check. */}}
+    - ports: [{port: 8086}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "journald.preflightLabels" . | nindent 14 }}
     {{- with .Values.networkPolicy.clients }}{{/* An empty list would admit all. */}}
     - ports: [{port: 8086}]
       from:

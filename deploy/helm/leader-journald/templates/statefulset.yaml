@@ -1,10 +1,5 @@
 {{- $name := include "journald.name" . }}
 {{- $scheme := include "journald.scheme" . | upper }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- if and (gt (int .spec.replicas) (int $.Values.replicas)) (not ($.Values.config.nats).url) }}
-    {{- fail "replicas can't be lowered: export the journal, and import it into a new installation" }}
-  {{- end }}
-{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -49,7 +44,7 @@ spec:
       {{- end }}
       containers:
         - name: journald
-          image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          image: {{ include "journald.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [serve, --config, /etc/leader-journald/config/config.yaml, --instance, $(POD_NAME)]
           env:

@@ -31,7 +31,7 @@ cni = {bin_dir = "/usr/lib/cni", conf_dir = "$PWD/cni"}
 EOF
 containerd --config containerd.toml >../"$node-containerd.log" 2>&1 &
 
-for volume in "$node"-{1..8}; do
+for volume in "$node"-{1..12}; do
   mkdir "$volume"
   cat <<EOF
 ---
