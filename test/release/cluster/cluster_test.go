@@ -65,6 +65,7 @@ func TestCluster(t *testing.T) {
 	t.Run("three replicas", testThreeReplicas)
 	t.Run("service", testService)
 	t.Run("programs", testPrograms)
+	t.Run("episodes", testEpisodes)
 	t.Run("slips", testSlips)
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
