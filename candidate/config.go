@@ -218,14 +218,19 @@ func (c *Config) setDefaults() {
 	}
 }
 
-// labelContainer lets the observer end the terms when the kubelet reports the end of this container.
+// labelContainer lets the observer find the workload of this pod. If all work ends with this
+// container, the observer may also end the terms when the kubelet reports that.
 func (c *Config) labelContainer(cb *Callbacks) {
-	if !c.hasWitnesses || cb.OnCrashed != nil || c.Client == nil {
+	if c.Client == nil || c.Labels[witness.ContainerLabel] != "" {
 		return
+	}
+	label := witness.PodLabel
+	if c.hasWitnesses && cb.OnCrashed == nil {
+		label = witness.ContainerLabel
 	}
 	if container := witness.OwnContainer(c.Client.Group()); container != "" {
 		c.Labels = maps.Clone(c.Labels)
-		c.Labels[witness.ContainerLabel] = container
+		c.Labels[label] = container
 	}
 }
 

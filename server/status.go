@@ -44,6 +44,11 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request) error {
 	if part == nil {
 		answer.Receivers, answer.Archive = report.Receivers, report.Archive
 	}
+	for _, key := range report.UnknownWorkloads {
+		if part.Has(key.Group, key.Component) {
+			answer.UnknownWorkloads = append(answer.UnknownWorkloads, key.Group+"/"+key.Component)
+		}
+	}
 	if size, err := s.service.Size(); err == nil {
 		answer.Size = &api.Size{
 			Sequence: max(size.Last, progress.Applied), Bytes: size.Bytes, MaxBytes: size.MaxBytes,

@@ -70,6 +70,9 @@ func TestServeObservesKubernetes(t *testing.T) {
 		require.NoError(t, t.Context().Err())
 	}
 	require.Contains(t, s.must("history", component), holder)
+	wait.Until(t, "status names the election, whose holder has no pod", func() bool {
+		return strings.Contains(s.run("status").out, "  "+component+"\n")
+	})
 
 	unknown := call(t.Context(), "", nil, "config", "validate", "--observe", "nomad")
 	require.Equal(t, cli.ExitUsage, unknown.code)

@@ -40,6 +40,9 @@ type Status struct {
 	Targets   []TargetSummary `json:"targets"`
 	Concerns  []Concern       `json:"concerns"`
 
+	// UnknownWorkloads has elections in Kubernetes whose workload the observer can't find, as GROUP/COMPONENT.
+	UnknownWorkloads []string `json:"unknownWorkloads,omitempty"`
+
 	// Receivers are those of notifications. Only a reader of all groups sees them.
 	Receivers []Receiver `json:"receivers,omitempty"`
 

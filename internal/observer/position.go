@@ -36,6 +36,9 @@ type Position struct {
 	// HasFound is set if the source has ever found an election.
 	HasFound bool `json:"hasFound,omitzero"`
 
+	// UnknownWorkloads has elections in Kubernetes whose workload the source can't find.
+	UnknownWorkloads []Key `json:"unknownWorkloads,omitempty"`
+
 	// Takeover is the epoch of the instance that has saved the position, or 0 for
 	// an older release. The recorder sets it.
 	Takeover uint64 `json:"takeover,omitzero"`

@@ -7,45 +7,60 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
 // WorkloadInterval is how often a source should read the workload of a [Vacancy].
 const WorkloadInterval = 5 * time.Second
 
-// Vacancy is an election without a leader, whose workload decides whether it needs one (rule Workload).
+// Vacancy is an election without a working leader, whose workload decides whether it needs one (rule Workload).
 type Vacancy struct {
 	Key
-	Workload view.Workload
-	Epoch    uint64 // of the last term
-	HasEnded bool
+	Workload     view.Workload
+	Epoch        uint64 // of the last term
+	HasEnded     bool
+	FromObserver bool
 
 	// The last leader has stopped between these times.
 	Stopped, stoppedBy time.Time
 	isAbandoned        bool
+	hasTerm            bool // it is still open
 }
 
-// Vacancies returns all such elections, except those whose leader is not known.
+// Vacancies returns all such elections, except those whose lock can't be judged.
 func (r *Recorder) Vacancies() (all []Vacancy) {
 	r.journal.Read(func(v *view.View) {
 		for _, g := range v.Groups() {
-			if g.Policy.Election == policy.Managed {
-				continue
-			}
 			for _, c := range g.Components {
-				if !g.FollowsWorkload(c) || c.OpenInterruption() != nil || c.LastEndedTerm() == nil {
-					continue
+				if g.FollowsWorkload(c) && isVacant(c) {
+					all = append(all, vacancyOf(g, c))
 				}
-				stopped := c.LastEndedTerm().Period().Until
-				all = append(all, Vacancy{
-					Key: Key{Group: g.Name, Component: c.Name}, Workload: c.Workload(), Epoch: c.Epoch, HasEnded: c.HasEnded(),
-					Stopped: stopped, stoppedBy: cmp.Or(c.Vacancy().StoppedBy, stopped), isAbandoned: c.Vacancy().End == journal.EndAbandoned,
-				})
 			}
 		}
 	})
 	return all
+}
+
+// isVacant leaves out a term that has only just been granted, and a lock whose holder is not known.
+func isVacant(c *view.Component) bool {
+	if t := c.Term; t != nil {
+		return (c.OpenInterruption() == nil || c.IsSilent()) && (t.Confirmed || time.Since(t.Since) > WorkloadInterval)
+	}
+	return c.OpenInterruption() == nil && c.LastEndedTerm() != nil
+}
+
+func vacancyOf(g *view.Group, c *view.Component) Vacancy {
+	v := Vacancy{
+		Key: Key{Group: g.Name, Component: c.Name}, Workload: c.Workload(), Epoch: c.Epoch, HasEnded: c.HasEnded(),
+		FromObserver: c.FromObserver(), hasTerm: c.Term != nil, isAbandoned: c.Vacancy().End == journal.EndAbandoned,
+	}
+	if v.hasTerm {
+		v.Stopped = cmp.Or(c.Term.StoppedAt(), g.UnobservedSince(c), c.Term.Since)
+	} else {
+		v.Stopped = c.LastEndedTerm().Period().Until
+	}
+	v.stoppedBy = cmp.Or(c.Vacancy().StoppedBy, v.Stopped)
+	return v
 }
 
 // Workload returns the workload of an election's last holder, and whether the journal's rules know workloads.
@@ -55,8 +70,16 @@ func (r *Recorder) Workload(key Key) (w view.Workload, isSupported bool) {
 	return w, isSupported
 }
 
-// RecordWorkload appends a note on a workload, and waits until the view has the note.
-func (r *Recorder) RecordWorkload(ctx context.Context, key Key, at time.Time, w *journal.Workload) error {
+// RecordHolderWorkload records the workload of an election's newest holder, if that is news.
+func (r *Recorder) RecordHolderWorkload(ctx context.Context, key Key, w *journal.Workload) error {
+	if known, _ := r.Workload(key); w.Name == known.Name && w.Pod == known.Pod {
+		return nil
+	}
+	return r.recordWorkload(ctx, key, time.Now(), w)
+}
+
+// recordWorkload appends a note on a workload, and waits until the view has the note.
+func (r *Recorder) recordWorkload(ctx context.Context, key Key, at time.Time, w *journal.Workload) error {
 	// Older rules must take the target neither for a lock nor for one of the group.
 	acks, err := r.appendEvents(ctx, key, at, &journal.Watch{Target: r.sourceName + " (workload)", Workload: w})
 	if err != nil {
@@ -67,24 +90,25 @@ func (r *Recorder) RecordWorkload(ctx context.Context, key Key, at time.Time, w 
 
 // RecordWanted records whether a workload wants a successor, if that is news. The workload
 // states no time for its change, which lies between lastRead and now.
-func (r *Recorder) RecordWanted(ctx context.Context, v *Vacancy, w *journal.Workload, lastRead time.Time) error {
+func (r *Recorder) RecordWanted(ctx context.Context, v *Vacancy, w journal.Workload, lastRead time.Time) error {
 	known, _ := r.Workload(v.Key)
 	isFirst := known.Epoch != v.Epoch
-	if r.HasTerm(ctx, v.Key) || (!isFirst && known.IsWanted == w.Wanted && known.Name == w.Name) {
+	isOvertaken := known.Name != v.Workload.Name || (!v.hasTerm && r.HasTerm(ctx, v.Key))
+	if isOvertaken || (!isFirst && known.IsWanted == w.Wanted && known.Name == w.Name) {
 		return nil
 	}
 	change := view.Period{Since: lastRead, Until: time.Now()}
 	if isFirst || lastRead.Before(v.Stopped) {
 		change.Since, lastRead = v.Stopped, v.stoppedBy
 	}
-	if w.Wanted == v.HasEnded && !v.isAbandoned && time.Since(lastRead) > 2*WorkloadInterval {
+	if w.Wanted == v.HasEnded && !v.isAbandoned && !v.hasTerm && time.Since(lastRead) > 2*WorkloadInterval {
 		if err := r.recordUnknownPeriod(ctx, v.Key, change, "its workload changed while journald did not read it"); err != nil {
 			return err
 		}
 	}
 	w.Epoch = v.Epoch
 	if w.Wanted {
-		return r.RecordWorkload(ctx, v.Key, change.Until, w)
+		return r.recordWorkload(ctx, v.Key, change.Until, &w)
 	}
-	return r.RecordWorkload(ctx, v.Key, change.Since, w)
+	return r.recordWorkload(ctx, v.Key, change.Since, &w)
 }

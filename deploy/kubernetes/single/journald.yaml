@@ -29,6 +29,12 @@ spec:
               app.kubernetes.io/instance: "leader-journald"
     - ports: [{port: 8086}]
       from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: leader-journald-preflight
+              app.kubernetes.io/instance: "leader-journald"
+    - ports: [{port: 8086}]
+      from:
         - namespaceSelector:
             matchLabels:
               leadership-journal.io/client: "true"
@@ -87,11 +93,10 @@ metadata:
 rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch]}
   - {apiGroups: [""], resources: [configmaps, endpoints], verbs: [get, list, watch]}
-  - {apiGroups: [""], resources: [pods], verbs: [get, watch]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
   - {apiGroups: [apps], resources: [replicasets, deployments, statefulsets, daemonsets], verbs: [get]}
-  - {apiGroups: [batch], resources: [jobs], verbs: [get]}
+  - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get]}
   - {apiGroups: [""], resources: [nodes], verbs: [get]}
-  - {apiGroups: [""], resources: [pods], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -71,6 +71,7 @@ type outageRecorder struct {
 	source                 *Source
 	recorder               *observer.Recorder
 	lockTracker            *lockTracker
+	holders                *holderPoller
 	feeds                  []*watchFeed
 	positionSavedAt        time.Time
 	deletedElectionsPruned bool // elections deleted before this run were removed from the journal
@@ -218,8 +219,10 @@ func (c *outageRecorder) savePosition(ctx context.Context, p resumePosition) err
 		return fmt.Errorf("encode a position: %w", err)
 	}
 	c.positionSavedAt = time.Now()
-	return c.recorder.SavePosition(ctx,
-		observer.Position{Revision: string(text), At: c.positionSavedAt.UTC(), HasFound: c.lockTracker.hasFoundLock()})
+	return c.recorder.SavePosition(ctx, observer.Position{
+		Revision: string(text), At: c.positionSavedAt.UTC(),
+		HasFound: c.lockTracker.hasFoundLock(), UnknownWorkloads: c.holders.unknownWorkloads(),
+	})
 }
 
 // resumePosition returns the position up to which changes have reached the

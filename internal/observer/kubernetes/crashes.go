@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -43,7 +42,7 @@ func (s *Source) witnessCrashes(ctx context.Context, recorder *observer.Recorder
 
 func (s *Source) witnessCrash(ctx context.Context, recorder *observer.Recorder, h view.Holder, label string) {
 	c, ok := witness.ParseContainer(label)
-	if !ok || (len(s.selection.Namespaces) > 0 && !slices.Contains(s.selection.Namespaces, c.Namespace)) {
+	if !ok || !s.selection.hasNamespace(c.Namespace) {
 		return
 	}
 	logger := s.logger.With("group", h.Group, "candidate", h.Candidate)

@@ -20,5 +20,6 @@
 // them, and the queue records these in the background. Alongside,
 // outageRecorder records the periods in which a feed was not working.
 // When a holding ends, the tracker asks the API server for the cause (causes.go),
-// and whether a successor is wanted (vacancies.go).
+// and whether a successor is wanted (vacancies.go). The workloads of managed and
+// reported leaders are found from their joins (holders.go).
 package kubernetes

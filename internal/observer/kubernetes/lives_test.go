@@ -193,4 +193,34 @@ func TestUninstallWithoutTheRightToReadWorkloads(t *testing.T) {
 	leader.kill()
 	c.j.AwaitSkipped(kubernetes.Name, "deployments, for lack of a right that `journald observe rights` prints")
 	c.await("vacant: lapsed")
+	c.deleteLease()
+	c.await("ended")
+}
+
+func (c *controller) deleteLease() {
+	require.NoError(c, c.clients.CoordinationV1().Leases(c.namespace).Delete(c.Context(), "web", metav1.DeleteOptions{}))
+}
+
+func TestWorkloadOutranksADeletedLease(t *testing.T) {
+	t.Parallel()
+	c := newController(t)
+	c.j.Run(c.observerWithout())
+	c.install()
+	c.start("ReplicaSet").leads().kill()
+	c.deleteLease()
+	c.await("wanted")
+	c.scale(0)
+	c.await("ended")
+	c.scale(1)
+	c.await("wanted")
+}
+
+func TestLeaseLeavesTheSelector(t *testing.T) {
+	t.Parallel()
+	c := newController(t)
+	c.j.Run(c.observerWithout())
+	c.install()
+	c.start("ReplicaSet").leads()
+	c.patch("/apis/coordination.k8s.io/v1/namespaces/"+c.namespace+"/leases/web", `{"metadata":{"labels":null}}`)
+	c.await("ended")
 }

@@ -12,6 +12,8 @@ import (
 type objectMeta struct {
 	Name         string                  `json:"name"`
 	Namespace    string                  `json:"namespace"`
+	UID          string                  `json:"uid"`
+	Generation   int64                   `json:"generation"`
 	Created      time.Time               `json:"creationTimestamp"`
 	Labels       map[string]string       `json:"labels"`
 	Annotations  map[string]string       `json:"annotations"`
@@ -24,10 +26,12 @@ type podState struct {
 	Metadata objectMeta `json:"metadata"`
 	Spec     struct {
 		Node           string          `json:"nodeName"`
+		HostNetwork    bool            `json:"hostNetwork"`
 		GraceSeconds   int64           `json:"terminationGracePeriodSeconds"`
 		InitContainers []containerSpec `json:"initContainers"`
 	} `json:"spec"`
 	Status struct {
+		Phase          corev1.PodPhase   `json:"phase"`
 		PodIP          string            `json:"podIP"`
 		Conditions     []condition       `json:"conditions"`
 		Containers     []containerStatus `json:"containerStatuses"`
@@ -77,5 +81,9 @@ type workloadState struct {
 		Phase          corev1.PodPhase `json:"phase"`
 		Conditions     []condition     `json:"conditions"`
 		UpdateRevision string          `json:"updateRevision"`
+
+		ObservedGeneration int64 `json:"observedGeneration"`
+		DesiredPods        *int  `json:"desiredNumberScheduled"` // only a DaemonSet has it
+		MisscheduledPods   int   `json:"numberMisscheduled"`
 	} `json:"status"`
 }

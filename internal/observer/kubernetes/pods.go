@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -26,6 +27,7 @@ const podProperty, nodeProperty, namespaceProperty = "pod", "node", "podNamespac
 // safe for concurrent use.
 type podFinder struct {
 	source             *Source
+	recorder           *observer.Recorder
 	missingRightLogged sync.Once
 
 	mu                  sync.Mutex
@@ -37,39 +39,53 @@ type podFinder struct {
 //
 // By convention a holder is named <host>_<id>, and the host is the name of its
 // pod. A static pod, such as kube-scheduler, has the host name of its node
-// instead, and is looked up as <lock>-<host>.
+// instead, and is looked up as <lock>-<host>. So has a pod with hostNetwork.
 func (p *podFinder) findHolder(ctx context.Context, lock objectID, host string) *podState {
 	for _, name := range []string{host, lock.name + "-" + host} {
 		if pod, found := p.findPod(ctx, lock.namespace, name); found {
 			return &pod
 		}
 	}
-	// cert-manager, for example, keeps its locks in kube-system. Only a name with
-	// a random suffix identifies a pod across namespaces.
+	// cert-manager, for example, keeps its locks in kube-system.
+	if pod := p.findByGeneratedName(ctx, host); pod != nil || !p.recorder.HasWantedLeaders() {
+		return pod
+	}
+	return p.findOnNode(ctx, lock, host)
+}
+
+// findByGeneratedName returns a pod from any observed namespace, or nil. Only a name with a random suffix identifies one.
+func (p *podFinder) findByGeneratedName(ctx context.Context, name string) *podState {
 	const suffixLength, suffixLetters = 5, "bcdfghjklmnpqrstvwxz2456789"
-	if len(host)-len(strings.TrimRight(host, suffixLetters)) < suffixLength || !isPodName(host) {
+	if len(name)-len(strings.TrimRight(name, suffixLetters)) < suffixLength || !isPodName(name) {
 		return nil
 	}
-	if pods := p.findNamesakes(ctx, host); len(pods) == 1 {
+	if pods := p.findNamesakes(ctx, name); len(pods) == 1 {
 		return &pods[0]
 	}
 	return nil
 }
 
 // findNamesakes returns the pods with a name in all observed namespaces.
-func (p *podFinder) findNamesakes(ctx context.Context, name string) []podState {
+func (p *podFinder) findNamesakes(ctx context.Context, name string) (pods []podState) {
+	if len(p.source.selection.Namespaces) == 0 {
+		return p.list(ctx, "", "metadata.name="+name)
+	}
+	for _, namespace := range p.source.selection.Namespaces {
+		if pod, found := p.findPod(ctx, namespace, name); found {
+			pods = append(pods, pod)
+		}
+	}
+	return pods
+}
+
+// list returns the pods that match a field selector, and none after a failure.
+func (p *podFinder) list(ctx context.Context, namespace, selector string) []podState {
 	var list struct {
 		Items []podState `json:"items"`
 	}
 	// With the revision 0 the API server answers from its cache.
-	everywhere := p.request("/api/v1", "", "pods").Param("fieldSelector", "metadata.name="+name).Param("resourceVersion", "0")
-	if len(p.source.selection.Namespaces) == 0 && p.get(ctx, everywhere, &list) != nil {
+	if p.get(ctx, p.request("/api/v1", namespace, "pods").Param("fieldSelector", selector).Param("resourceVersion", "0"), &list) != nil {
 		return nil
-	}
-	for _, namespace := range p.source.selection.Namespaces {
-		if pod, found := p.findPod(ctx, namespace, name); found {
-			list.Items = append(list.Items, pod)
-		}
 	}
 	return list.Items
 }

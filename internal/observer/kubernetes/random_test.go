@@ -25,7 +25,7 @@ import (
 // observe runs a source until the returned function is called.
 func (s *virtualServer) observe(t *testing.T, j *observertest.Journal) (stop func()) {
 	t.Helper()
-	source, err := kubernetes.New(&rest.Config{Host: "http://localhost", Transport: s}, kubernetes.Selection{}, slog.New(slog.DiscardHandler))
+	source, err := kubernetes.New(&rest.Config{Host: "http://localhost", Transport: s}, s.selection, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	return j.Run(source)
 }

@@ -59,14 +59,12 @@ func rbacRules(isClusterWide bool) []rbacv1.PolicyRule {
 	rules := []rbacv1.PolicyRule{
 		{APIGroups: []string{coordinationAPIGroup().Group}, Resources: []string{"leases"}, Verbs: read},
 		{APIGroups: core, Resources: []string{"configmaps", "endpoints"}, Verbs: read},
-		{APIGroups: core, Resources: []string{"pods"}, Verbs: []string{"get", "watch"}},
+		{APIGroups: core, Resources: []string{"pods"}, Verbs: read},
 		{APIGroups: []string{"apps"}, Resources: []string{"replicasets", "deployments", "statefulsets", "daemonsets"}, Verbs: []string{"get"}},
-		{APIGroups: []string{"batch"}, Resources: []string{"jobs"}, Verbs: []string{"get"}},
+		{APIGroups: []string{"batch"}, Resources: []string{"jobs", "cronjobs"}, Verbs: []string{"get"}},
 	}
 	if isClusterWide {
-		rules = append(rules,
-			rbacv1.PolicyRule{APIGroups: core, Resources: []string{"nodes"}, Verbs: []string{"get"}},
-			rbacv1.PolicyRule{APIGroups: core, Resources: []string{"pods"}, Verbs: []string{"list"}})
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: core, Resources: []string{"nodes"}, Verbs: []string{"get"}})
 	}
 	return rules
 }

@@ -31,7 +31,7 @@ const auditLogSourceName = "k8s-audit"
 type Selection struct {
 	Namespaces []string // if empty, all namespaces
 	Selector   string   // label selector for the objects
-	Exclude    []string // glob patterns of names to skip, such as leases/test-* or test-*
+	Exclude    []string // glob patterns of names to skip, such as test-*, leases/test-* or shop/leases/test-*
 }
 
 // Validate returns an error that names the first invalid field, or nil.
@@ -135,6 +135,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	t := newTracker(s, q, &saved)
 	t.locksFromAuditLog = flinkLocksFromAuditLog(recorded)
 	c := &outageRecorder{provenUntil: saved.ProvenUntil, source: s, recorder: recorder, lockTracker: t, interruptedAt: saved.lastObservedAt}
+	c.holders = &holderPoller{tracker: t, missing: map[observer.Key]*holderSearch{}}
 	for _, query := range s.queries() {
 		f := &watchFeed{
 			source:         s,
@@ -164,13 +165,16 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 	vacancies := &vacancyPoller{tracker: t, lastObservedAt: saved.lastObservedAt}
 	for sleep.For(ctx, tickInterval) {
 		if c.allWatchesWorking() {
-			vacancies.poll()
+			vacancies.poll(ctx)
 		}
 		t.markUnverified()
 		t.reassertLeaders()
 		c.saveFault(ctx)
 		if err := c.update(ctx); err != nil {
 			return err
+		}
+		if c.allWatchesWorking() { // after the update, which needs an idle queue
+			c.holders.poll(ctx)
 		}
 	}
 	return context.Cause(ctx)

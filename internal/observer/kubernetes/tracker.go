@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -61,7 +60,7 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 	t := &lockTracker{
 		source:                 s,
 		queue:                  q,
-		podFinder:              &podFinder{source: s, refusedAt: map[string]time.Time{}},
+		podFinder:              &podFinder{source: s, recorder: q.recorder, refusedAt: map[string]time.Time{}},
 		began:                  time.Now(),
 		searches:               make(chan struct{}, maxConcurrentSearches),
 		locks:                  map[objectID]*lock{},
@@ -121,15 +120,7 @@ func (t *lockTracker) isSelected(id objectID, o *kubewire.Object) bool {
 	if slices.ContainsFunc(o.Metadata.OwnerReferences, isNode) {
 		return false // a node's heartbeat, not an election
 	}
-
-	return !slices.ContainsFunc(t.source.selection.Exclude, func(pattern string) bool {
-		name := id.name
-		if strings.Contains(pattern, "/") {
-			name = id.resource + "/" + id.name
-		}
-		matched, err := path.Match(pattern, name)
-		return matched && err == nil
-	})
+	return !t.source.selection.excludes(id)
 }
 
 // handleUpdate handles a new version of an object.

@@ -2,9 +2,7 @@ package kubernetes
 
 import (
 	"context"
-	"path"
-	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer"
@@ -46,13 +44,10 @@ func (t *lockTracker) recordWithPod(l *lock, e observer.Election) journalWrite {
 		w := &journal.Workload{}
 		if pod != nil && (e.Leader != nil || pod.Metadata.Created.Before(renewed)) { // a later namesake may not use the lock
 			w = pod.workload()
-		} else if strings.HasPrefix(host, path.Base(known.Name)+"-") {
+		} else if isPodOf(known.Name, host) {
 			return nil // a pod of the same workload has come and gone
 		}
-		if w.Name == known.Name && w.Pod == known.Pod {
-			return nil
-		}
-		return r.RecordWorkload(ctx, e.Key, time.Now(), w)
+		return r.RecordHolderWorkload(ctx, e.Key, w)
 	}
 }
 
@@ -75,9 +70,25 @@ type workloadRead struct {
 	answeredAt time.Time // only the election's writes in the queue use it
 }
 
+// vacancyBatches has the vacancies that one read answers, such as the shards of a service.
+type vacancyBatches map[workloadQuestion][]observer.Vacancy
+
+type workloadQuestion struct {
+	workload, pod string
+	stopped       time.Time // it matters only for the init containers of a pod
+}
+
+func (b vacancyBatches) add(v *observer.Vacancy) {
+	q := workloadQuestion{workload: v.Workload.Name, pod: v.Workload.Pod}
+	if q.pod != "" {
+		q.stopped = v.Stopped
+	}
+	b[q] = append(b[q], *v)
+}
+
 // poll queues the reads that are due. All watches must have caught up.
-func (p *vacancyPoller) poll() {
-	var open, ended []observer.Vacancy
+func (p *vacancyPoller) poll(ctx context.Context) {
+	fresh, open, ended := vacancyBatches{}, vacancyBatches{}, vacancyBatches{}
 	previous := p.reads
 	p.reads = map[observer.Key]*workloadRead{}
 	for _, v := range p.tracker.queue.recorder.Vacancies() {
@@ -87,21 +98,21 @@ func (p *vacancyPoller) poll() {
 		}
 		switch p.reads[v.Key] = read; {
 		case v.HasEnded:
-			ended = append(ended, v)
+			ended.add(&v)
 		case read == previous[v.Key]:
-			open = append(open, v)
+			open.add(&v)
 		default:
-			p.read(v)
+			fresh.add(&v)
 		}
 	}
+	p.read(ctx, fresh)
 	if isRoundDue(p.openRound, len(open)) {
 		p.openRound = time.Now()
-		p.read(open...)
+		p.read(ctx, open)
 	}
 	if len(ended) > 0 && isRoundDue(p.endedRound, len(ended)) {
 		p.endedRound = time.Now()
-		hasLock := p.tracker.electionKeys()
-		p.read(slices.DeleteFunc(ended, func(v observer.Vacancy) bool { return !hasLock[v.Key] })...)
+		p.read(ctx, ended)
 	}
 }
 
@@ -110,19 +121,52 @@ func isRoundDue(last time.Time, reads int) bool {
 	return time.Since(last) >= max(observer.WorkloadInterval, time.Duration(reads)*tickInterval)
 }
 
-func (p *vacancyPoller) read(vacancies ...observer.Vacancy) {
-	for _, v := range vacancies {
-		read := p.reads[v.Key]
-		p.tracker.queue.add(v.Key, func(ctx context.Context, r *observer.Recorder) error {
+func (p *vacancyPoller) read(ctx context.Context, batches vacancyBatches) {
+	if len(batches) == 0 {
+		return
+	}
+	hasLock, outranksDeletion := p.tracker.electionKeys(), p.tracker.queue.recorder.HasWantedLeaders()
+	for _, batch := range batches {
+		readWanted := sync.OnceValue(func() *journal.Workload {
 			soon, cancel := context.WithTimeout(ctx, workloadTimeout)
 			defer cancel()
-			w := p.tracker.podFinder.readWanted(soon, &v)
-			if w == nil {
-				return nil
-			}
-			lastRead := read.answeredAt
-			read.answeredAt = time.Now()
-			return r.RecordWanted(ctx, &v, w, lastRead)
+			return p.tracker.podFinder.readWanted(soon, &batch[0])
 		})
+		for _, v := range batch {
+			switch {
+			case outranksDeletion && v.FromObserver && !hasLock[v.Key]:
+				p.record(v, func() *journal.Workload { return p.readWithoutLock(ctx, v.Key, readWanted) })
+			case outranksDeletion || !v.HasEnded || hasLock[v.Key]:
+				p.record(v, readWanted)
+			}
+		}
 	}
+}
+
+// readWithoutLock lets the workload decide after the deletion of a lock, but ends an election that is no longer observed.
+func (p *vacancyPoller) readWithoutLock(ctx context.Context, key observer.Key, readWanted func() *journal.Workload) *journal.Workload {
+	ctx, cancel := context.WithTimeout(ctx, workloadTimeout)
+	defer cancel()
+	if p.tracker.podFinder.isOutOfScope(ctx, key) {
+		return &journal.Workload{Reason: "the observer leaves its lock out"}
+	}
+	w := readWanted()
+	if w != nil && w.Reason == "" {
+		return &journal.Workload{Reason: "its lock was deleted, and its workload tells nothing"}
+	}
+	return w
+}
+
+// record queues the read for one election, and the note with its answer.
+func (p *vacancyPoller) record(v observer.Vacancy, readWanted func() *journal.Workload) {
+	read := p.reads[v.Key]
+	p.tracker.queue.add(v.Key, func(ctx context.Context, r *observer.Recorder) error {
+		w := readWanted()
+		if w == nil || w.Reason == "" {
+			return nil
+		}
+		lastRead := read.answeredAt
+		read.answeredAt = time.Now()
+		return r.RecordWanted(ctx, &v, *w, lastRead)
+	})
 }

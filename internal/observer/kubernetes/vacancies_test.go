@@ -26,7 +26,7 @@ func (s scene) scale(replicas int) { s.apply("deployments", "web", "spec: {repli
 
 func (s scene) release(lease string) { s.write(lease, heldBy("", time.Now(), time.Now())) }
 
-const ofDeployment = "metadata: {name: web-1, namespace: default, labels: {pod-template-hash: x}, ownerReferences: [{kind: ReplicaSet, name: web-x}]}\n"
+const ofDeployment = "metadata: {name: web-1, uid: u, namespace: default, labels: {pod-template-hash: x}, ownerReferences: [{kind: ReplicaSet, name: web-x}]}\n"
 
 // deploy lets the pod web-1 of the Deployment web lead for a minute.
 func (s scene) deploy() (stop func()) {
@@ -52,6 +52,12 @@ func TestKindsOfWorkloads(t *testing.T) {
 		{"StatefulSet", "spec: {replicas: 0}", "ended"},
 		{"StatefulSet", "{spec: {replicas: 1}, metadata: {deletionTimestamp: '2000-01-01T00:00:00Z'}}", "ended"},
 		{"DaemonSet", "{}", wanted},
+		{"DaemonSet", "status: {desiredNumberScheduled: 0}", "ended"},
+		{"DaemonSet", "status: {desiredNumberScheduled: 0, numberMisscheduled: 1}", wanted},
+		{"DaemonSet", "{metadata: {generation: 1}, status: {desiredNumberScheduled: 0}}", wanted},
+		{"Job", "{metadata: {ownerReferences: [{kind: CronJob, name: paused}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", "ended"},
+		{"Job", "{metadata: {ownerReferences: [{kind: CronJob, name: daily}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", wanted},
+		{"Job", "metadata: {ownerReferences: [{kind: CronJob, name: paused}]}", wanted},
 		{"Job", "status: {conditions: [{type: Failed, status: 'True'}]}", wanted},
 		{"Job", "status: {conditions: [{type: Complete, status: 'True'}]}", "ended"},
 		{"Job", "spec: {suspend: true}", "ended"},
@@ -61,6 +67,8 @@ func TestKindsOfWorkloads(t *testing.T) {
 	} {
 		play(t, c.kind+" "+c.object, func(s scene) {
 			s.scale(1)
+			s.apply("cronjobs", "paused", "spec: {suspend: true}")
+			s.apply("cronjobs", "daily", "{}")
 			s.apply("workloads", "db", "%s", c.object)
 			s.apply("pods", "db-0", "metadata: {name: db-0, namespace: default, ownerReferences: [{kind: %s, name: db}]}", c.kind)
 			s.start()
@@ -134,6 +142,19 @@ func TestWorkloadChanges(t *testing.T) {
 	})
 }
 
+func TestExcludedDuringAnOutage(t *testing.T) {
+	for _, pattern := range []string{"lo*", "leases/lock", "default/leases/lock"} {
+		play(t, pattern, func(s scene) {
+			stop := s.deploy()
+			s.settle("vacant: lapsed, wanted")
+			stop()
+			s.selection.Exclude = []string{pattern}
+			s.start()
+			s.settle("ended")
+		})
+	}
+}
+
 func TestInitContainer(t *testing.T) {
 	for name, c := range map[string]struct {
 		restartPolicy string
@@ -185,11 +206,12 @@ func TestRequestsForWorkloads(t *testing.T) {
 			s.change(func() { n, s.reads = s.reads, 0 })
 			return n
 		}
-		s.scale(0)
-		s.apply("pods", "web-1", ofDeployment)
-		spec := heldBy("web-1", time.Now(), time.Now())
-		spec.LeaseDurationSeconds = new(int32(3600))
 		for i := range leases {
+			pod := fmt.Sprint("pod-", i)
+			s.apply("statefulsets", fmt.Sprint("set-", i), "spec: {replicas: 0}")
+			s.apply("pods", pod, "metadata: {name: %s, namespace: default, ownerReferences: [{kind: StatefulSet, name: set-%d}]}", pod, i)
+			spec := heldBy(pod, time.Now(), time.Now())
+			spec.LeaseDurationSeconds = new(int32(3600))
 			s.write(fmt.Sprint("lock-", i), spec)
 		}
 		stop := s.start()

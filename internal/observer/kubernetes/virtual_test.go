@@ -15,7 +15,10 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 )
 
 // virtualServer is an API server with Leases, Endpoints and pods for a virtual
@@ -32,8 +35,9 @@ type virtualServer struct {
 	refusal  int // the status of all responses, unless it is 0
 	reads    int // of single objects that exist
 
-	offset      time.Duration // of its clock
-	isUnstamped bool          // objects have no managedFields
+	selection   kubernetes.Selection // of its observers
+	offset      time.Duration        // of its clock
+	isUnstamped bool                 // objects have no managedFields
 }
 
 type version struct {
@@ -141,6 +145,8 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, resource: name, end: time.Now().Add(timeout)}
 	case r.URL.Query().Has("limit"):
 		body = bytes.NewReader(s.list(name, revision))
+	case name == "pods":
+		body = bytes.NewReader(s.selectPods(r.URL.Query().Get("fieldSelector")))
 	case exists:
 		s.reads++
 		body = bytes.NewReader(s.versions[index].text)
@@ -158,6 +164,18 @@ func (s *virtualServer) list(resource string, revision int) []byte {
 		}
 	}
 	return mustJSON(map[string]any{"metadata": metav1.ListMeta{ResourceVersion: strconv.Itoa(revision)}, "items": slices.Collect(maps.Values(items))})
+}
+
+func (s *virtualServer) selectPods(selector string) []byte {
+	var list corev1.PodList
+	for _, index := range s.newest {
+		var pod corev1.Pod
+		isPod := s.versions[index].resource == "pods" && json.Unmarshal(s.versions[index].text, &pod) == nil
+		if isPod && (selector == "metadata.name="+pod.Name || selector == "spec.nodeName="+pod.Spec.NodeName) {
+			list.Items = append(list.Items, pod)
+		}
+	}
+	return mustJSON(list)
 }
 
 // virtualWatch is the response to a watch.

@@ -19,7 +19,7 @@ func workloadAPI(kind string) string {
 	switch kind {
 	case "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet":
 		return "/apis/apps/v1"
-	case "Job":
+	case "Job", "CronJob":
 		return "/apis/batch/v1"
 	case "Pod":
 		return "/api/v1"
@@ -46,7 +46,8 @@ func (pod *podState) workload() *journal.Workload {
 	return w
 }
 
-// readWanted finds out whether a vacancy should be filled. It returns nil if Kubernetes does not tell.
+// readWanted finds out whether a vacancy should be filled. It returns nil after a failure that
+// may pass, and a note without a reason if Kubernetes does not tell.
 func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) *journal.Workload {
 	w := &journal.Workload{Name: v.Workload.Name, Pod: v.Workload.Pod}
 	namespace, rest, _ := strings.Cut(w.Name, "/")
@@ -64,36 +65,54 @@ func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) *journa
 			return w
 		}
 	}
-	if w.Wanted, w.Reason = p.wantsPod(ctx, namespace, kind, name); w.Reason == "" {
+	var err error
+	if w.Wanted, w.Reason, err = p.wantsPod(ctx, namespace, kind, name); err != nil && !apierrors.IsForbidden(err) {
 		return nil
 	}
 	return w
 }
 
 // wantsPod reports whether a workload asks for a pod. The reason is empty if that is not known.
-func (p *podFinder) wantsPod(ctx context.Context, namespace, kind, name string) (wants bool, reason string) {
+func (p *podFinder) wantsPod(ctx context.Context, namespace, kind, name string) (wants bool, reason string, err error) {
 	var w workloadState
 	title, resource := kind+" "+name, strings.ToLower(kind)+"s"
-	err := p.get(ctx, p.request(workloadAPI(kind), namespace, resource).Name(name), &w)
+	err = p.get(ctx, p.request(workloadAPI(kind), namespace, resource).Name(name), &w)
 	isDeleted := apierrors.IsNotFound(err) || !w.Metadata.DeletedBy.IsZero()
-	isComplete := func(c condition) bool { return c.Type == "Complete" && c.Status == corev1.ConditionTrue }
 	switch owners := w.Metadata.Owners; {
 	case isDeleted && kind != "Pod":
-		return false, title + " was deleted"
-	case isDeleted, err != nil: // an operator may replace a pod under another name
-		return false, ""
-	case w.Status.Phase == corev1.PodSucceeded, slices.ContainsFunc(w.Status.Conditions, isComplete):
-		return false, title + " has completed"
+		return false, title + " was deleted", nil
+	case isDeleted: // an operator may replace a pod under another name
+		return false, "", nil
+	case err != nil:
+		return false, "", err
+	case w.Status.Phase == corev1.PodSucceeded, w.has("Complete"):
+		return false, title + " has completed", nil
 	case w.Spec.Suspend:
-		return false, title + " is suspended"
+		return false, title + " is suspended", nil
+	case w.matchesNoNode() && p.recorder.HasWantedLeaders():
+		return false, title + " matches no node", nil
+	case w.has("Failed") && len(owners) > 0 && owners[0].Kind == "CronJob" && p.recorder.HasWantedLeaders():
+		return p.wantsPod(ctx, namespace, owners[0].Kind, owners[0].Name)
 	case w.Spec.Replicas == nil || *w.Spec.Replicas > 0:
-		return true, title + " should be running"
+		return true, title + " should be running", nil
 	case kind != "ReplicaSet" || len(owners) == 0:
-		return false, title + " is scaled to zero"
+		return false, title + " is scaled to zero", nil
 	case owners[0].Kind == "Deployment":
 		return p.wantsPod(ctx, namespace, owners[0].Kind, owners[0].Name)
 	}
-	return false, "" // the owner, such as an Argo Rollout, may have another ReplicaSet
+	return false, "", nil // the owner, such as an Argo Rollout, may have another ReplicaSet
+}
+
+func (w *workloadState) has(conditionType string) bool {
+	isTrue := func(c condition) bool { return c.Type == conditionType && c.Status == corev1.ConditionTrue }
+	return slices.ContainsFunc(w.Status.Conditions, isTrue)
+}
+
+// matchesNoNode reports whether a DaemonSet has nowhere to run. A node that has failed is
+// not desired either, because of its taints, but its pod stays and counts as misscheduled.
+func (w *workloadState) matchesNoNode() bool {
+	s := &w.Status
+	return s.DesiredPods != nil && *s.DesiredPods == 0 && s.MisscheduledPods == 0 && s.ObservedGeneration >= w.Metadata.Generation
 }
 
 // initContainerAt returns the init container that ran at a time and has not failed, or nil. Sidecars don't count.

@@ -27,6 +27,9 @@ type Report struct {
 	Receivers []api.Receiver
 	Archive   *api.Archive // nil without one
 
+	// UnknownWorkloads has elections of all groups, so not everybody may read it.
+	UnknownWorkloads []observer.Key
+
 	// Unreadable has each configuration key with files of credentials. It is
 	// true if this instance can't read them in full.
 	Unreadable map[string]bool
@@ -83,6 +86,7 @@ func (s *Sampler) Report() Report {
 		case seen.takeover != 0 && seen.takeover < progress.Epoch: // it has not caught up on this instance
 		case time.Since(seen.at).Abs() < observingWithin:
 			o.State, o.Skips = api.Observing, seen.skipped
+			r.UnknownWorkloads = append(r.UnknownWorkloads, seen.unknownWorkloads...)
 		}
 		r.Observers = append(r.Observers, o)
 	}

@@ -322,6 +322,8 @@ type observerSample struct {
 	takeover uint64    // likewise
 	fault    string
 	skipped  string
+
+	unknownWorkloads []observer.Key
 }
 
 func (s *Sampler) sampleObserver(ctx context.Context, name string) {
@@ -331,6 +333,6 @@ func (s *Sampler) sampleObserver(ctx context.Context, name string) {
 	if err == nil && faultErr == nil && skippedErr == nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.observers[name] = observerSample{position.At, position.Takeover, fault, skipped}
+		s.observers[name] = observerSample{position.At, position.Takeover, fault, skipped, position.UnknownWorkloads}
 	}
 }

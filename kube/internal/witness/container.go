@@ -15,6 +15,9 @@ import (
 // ContainerLabel is the label of a join that names the container in which all work of the candidate runs.
 const ContainerLabel = "leadership-journal.io/container"
 
+// PodLabel has the same form, for a candidate whose work may outlast its container. It only leads to the pod's workload.
+const PodLabel = "leadership-journal.io/pod"
+
 // Container is one run of a container in a pod.
 type Container struct {
 	Namespace, Pod, UID, Name string

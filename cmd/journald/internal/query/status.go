@@ -115,6 +115,12 @@ func printStatus(p *cli.Printer, s *api.Status, readFindings func() (*findings.L
 			text.WriteString("Observer: " + cli.Printable(o.Name+" skips "+o.Skips) + "\n")
 		}
 	}
+	if len(s.UnknownWorkloads) > 0 {
+		text.WriteString("Observer: kubernetes finds no workload for these elections, so it can't tell an uninstall from an outage:\n")
+	}
+	for _, name := range s.UnknownWorkloads {
+		text.WriteString("          " + cli.Printable(name) + "\n")
+	}
 	if lines := findingsText(s, readFindings); lines != "" {
 		text.WriteString("\n" + lines)
 	}

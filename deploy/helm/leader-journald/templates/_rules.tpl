@@ -2,13 +2,12 @@
 {{- define "journald.observerRules" -}}
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [configmaps, endpoints], verbs: [get, list, watch]}
-- {apiGroups: [""], resources: [pods], verbs: [get{{ if .causes }}, watch{{ end }}]}
+- {apiGroups: [""], resources: [pods], verbs: [get{{ if .causes }}, list, watch{{ end }}]}
 {{- if .causes }}
 - {apiGroups: [apps], resources: [replicasets, deployments, statefulsets, daemonsets], verbs: [get]}
-- {apiGroups: [batch], resources: [jobs], verbs: [get]}
+- {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get]}
 {{- if not .namespace }}
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
-- {apiGroups: [""], resources: [pods], verbs: [list]}
 {{- end }}
 {{- end }}
 {{- end }}

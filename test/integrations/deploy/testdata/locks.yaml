@@ -29,3 +29,9 @@ metadata:
   annotations:
     control-plane.alpha.kubernetes.io/leader: >-
       {"holderIdentity": "holder", "leaseDurationSeconds": 1, "acquireTime": "NOW", "renewTime": "NOW"}
+---
+# A holder with the name of a node is sought among that node's pods.
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: host-network}
+spec: {holderIdentity: node-1_id, leaseDurationSeconds: 3600, acquireTime: "NOW", renewTime: "NOW"}
