@@ -70,7 +70,11 @@ func TestFirstLook(t *testing.T) {
 			s.requireState("leases/lock", looksExpired)
 			s.wait(20 * time.Second)
 			s.requireState("leases/lock", "vacant: "+end)
-			s.requireGapSince("leases/lock", renewed)
+			if end == "lapsed" {
+				s.requireGapSince("leases/lock", renewed)
+			} else {
+				s.requireGapSince("leases/lock", time.Time{}) // nobody is known to want it
+			}
 
 			stop()
 			s.start()

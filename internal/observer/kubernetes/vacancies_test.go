@@ -88,7 +88,7 @@ func TestWorkloadChanges(t *testing.T) {
 		s.scale(0)
 		s.settle("ended")
 		s.scale(1)
-		s.settle("vacant: released, wanted")
+		s.settle("vacant: lapsed, wanted")
 		require.Equal(s, []string{"gap 1m0s", "gap 50s"}, periods(s.T, s.j))
 	})
 	play(t, "while journald is away", func(s scene) {
@@ -102,7 +102,7 @@ func TestWorkloadChanges(t *testing.T) {
 		s.scale(1)
 		s.wait(2 * time.Hour)
 		s.start()
-		s.settle("vacant: released, wanted")
+		s.settle("vacant: lapsed, wanted")
 		require.Equal(s, []string{"unobserved 1h0m10s", "unobserved 2h0m0s", "gap 1m0s"}, periods(s.T, s.j))
 	})
 	play(t, "after forget", func(s scene) {

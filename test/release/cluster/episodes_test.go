@@ -24,6 +24,7 @@ const (
 	elector    = nameHolder + "exec " + elect
 	clinger    = elector + " -release=false"
 	crasher    = nameHolder + elect + " >/log & until /bin/busybox grep -q start /log; do /bin/busybox sleep 1; done; /bin/busybox sleep 3; exit 2"
+	survivor   = nameHolder + elect + " & echo $! >/elector.pid; /bin/busybox sleep 1d"
 	managed    = "exec /programs/journald run $GROUP/work -- /bin/busybox sleep 1d"
 	reporter   = `while /bin/busybox sleep 2; do /bin/busybox wget -qO- $JOURNALD_SERVER/v1/groups/$GROUP/components/work/lock --post-data ` +
 		`'{"candidate": "'$HOSTNAME'", "incarnation": "1", "address": "a:80", "session": "s", "lock": {"kind": "sql"}}'; done`
@@ -58,12 +59,13 @@ func outages() []episode {
 			s.kubectl(`patch cronjob work -p '{"spec": {"suspend": true}}'`)
 		}},
 		{
-			Name: "tainted-node", Kind: "DaemonSet", Script: nameHolder + elect + "; /bin/busybox sleep 1d", Node: "node-3", pages: "NoLeader",
+			Name: "tainted-node", Kind: "DaemonSet", Script: survivor, Node: "node-3", pages: "NoLeader",
 			play: func(s stage) {
 				s.kubectl("taint node node-3 failed:NoSchedule") // as after the failure of a node
 				defer s.kubectl("taint node node-3 failed-")
+				s.kubectl("annotate pod --all changed=yes") // its controller counts the nodes again when a pod changes
 				s.kubectl("wait --timeout 2m --for jsonpath={.status.desiredNumberScheduled}=0 daemonset/work")
-				s.kubectl("exec daemonset/work -- /bin/busybox killall operator")
+				s.kubectl("exec daemonset/work -- /bin/busybox sh -c 'read pid </elector.pid; kill $pid'")
 				s.awaitPages("NoLeader")
 			},
 		},
