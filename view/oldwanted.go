@@ -14,11 +14,15 @@ import (
 
 // assumeDemands is called under the old rules, just before they end. What paged nobody under them
 // stays quiet until its next use, and so does the last vacancy of an import. No past time changes.
-func (v *View) assumeDemands() {
+func (v *View) assumeDemands(lastRecord time.Time) {
 	isImport := v.lastProjectorRecord <= 1 && !feature.Batches.In(v.rulesVersion) // no instance has acted on these records
+	until := v.time
+	if isImport {
+		until = lastRecord // a log says nothing about the time after its end
+	}
 	for _, g := range v.groups {
 		for _, c := range g.Components {
-			g.assumeDemand(c, v.time, isImport)
+			g.assumeDemand(c, until, isImport)
 		}
 	}
 }
@@ -46,6 +50,9 @@ func (g *Group) assumeDemand(c *Component, now time.Time, isImport bool) {
 		n.IsContended = true
 	default:
 		n.UnusedSince = earliest(c.LeaderlessSince, now)
+	}
+	if isImport && g.recordedDemand(c) == unused {
+		down = time.Time{} // its gap has ended with the log
 	}
 	c.LeaderlessSince = down
 }

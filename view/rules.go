@@ -1,6 +1,8 @@
 package view
 
 import (
+	"time"
+
 	"slices"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -31,14 +33,14 @@ func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }
 func (v *View) Rules() int { return v.rulesVersion }
 
 // setRulesVersion sets the version of the rules for the following records.
-func (v *View) setRulesVersion(version int, takeover *journal.Record) {
+func (v *View) setRulesVersion(version int, takeover *journal.Record, before time.Time) {
 	if version == v.rulesVersion {
 		return
 	}
 	beginsTermOrder := feature.TermOrder.In(version) && !feature.TermOrder.In(v.rulesVersion)
 	beginsSignsOfLife := feature.SignsOfLife.In(version) && !feature.SignsOfLife.In(v.rulesVersion)
 	if feature.WantedLeaders.In(version) && !feature.WantedLeaders.In(v.rulesVersion) {
-		v.assumeDemands()
+		v.assumeDemands(before)
 	}
 	v.rulesVersion = version
 	v.stateVersion = max(v.stateVersion, min(oldestSnapshotVersion+version-1, Version))

@@ -134,9 +134,10 @@ func (v *View) Groups() map[string]*Group { return v.groups }
 // Time.
 func (v *View) Apply(r *journal.Record) (result Result) {
 	v.sequence = r.Sequence
+	before := v.time
 	step := v.advanceClock(r)
 	if r.Err == nil {
-		v.applyEvent(r, &result)
+		v.applyEvent(r, before, &result)
 	} else {
 		v.recordUnreadable(r)
 		result.Verdict, result.Reason = Invalid, r.Err.Error()
@@ -145,8 +146,8 @@ func (v *View) Apply(r *journal.Record) (result Result) {
 	return result
 }
 
-// applyEvent fills in the result, which is too large to copy at each level.
-func (v *View) applyEvent(r *journal.Record, result *Result) {
+// applyEvent fills in the result, which is too large to copy at each level. before is the time of the previous record.
+func (v *View) applyEvent(r *journal.Record, before time.Time, result *Result) {
 	result.Verdict = Applied
 	switch d := r.Event.Data.(type) {
 	case *journal.Grant:
@@ -160,7 +161,7 @@ func (v *View) applyEvent(r *journal.Record, result *Result) {
 		v.actingInstance = d.Instance
 		v.forgetObservedLocks()
 		result.ChangesRules = d.Rules != v.rulesVersion
-		v.setRulesVersion(d.Rules, r)
+		v.setRulesVersion(d.Rules, r, before)
 		v.setForgetAfter(d)
 		v.setOwner(d)
 		v.takeOverReleasedFolds(*r)

@@ -175,7 +175,8 @@ func (f *recordApplier) followDemand(c *Component) {
 			c.Handover.EndedAt, c.Handover.Need.IsEndInferred = time.Time{}, false
 			f.view.queue.add(g, nil)
 		}
-		if !g.isLed(c) && c.LeaderlessSince.IsZero() {
+		isFirstLook := c.Epoch == 0 && c.OpenInterruption() != nil // its outcome may be a term in the past
+		if !g.isLed(c) && c.LeaderlessSince.IsZero() && !isFirstLook {
 			c.LeaderlessSince = f.view.time
 		}
 		return
