@@ -350,7 +350,7 @@ func (d *decider) updateDriftAlert() {
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
 		t := d.component.Targets[name]
-		if t == nil {
+		if t == nil || d.isRightlyEmpty(t, alertPublishedDrift) {
 			continue
 		}
 		if d.group.has(feature.GuardedSystems) && d.group.Targets[i].Guarded && t.Entry == nil {
@@ -420,7 +420,7 @@ func (d *decider) driftReason(target string) string {
 func (d *decider) updateTargetFailingAlert() {
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
-		if t := d.component.Targets[name]; t != nil && t.isRefused() {
+		if t := d.component.Targets[name]; t != nil && t.isRefused() && !d.isRightlyEmpty(t, alertTargetFailing) {
 			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string {
 				return name + ": " + t.Error
 			})
@@ -440,6 +440,17 @@ func (d *decider) updateTargetFailingAlert() {
 		}
 	}
 	d.clearAlert(alertTargetFailing, "no target refuses the write any more", d.intentSequence())
+}
+
+// isRightlyEmpty reports whether a target has lost the entry of a leader that has stopped anyway, as with its namespace.
+// That raises no alert, but one that is open ends only once no leader is wanted. The deletion of a namespace
+// stops the pods first, so their workload may still ask for a leader at that time.
+func (d *decider) isRightlyEmpty(t *Target, alert string) bool {
+	if !d.group.has(feature.WantedLeaders) || t.Entry != nil || t.Pushed == 0 || t.OutSince.IsZero() {
+		return false
+	}
+	state, _ := d.group.Availability(d.component)
+	return state == NotWanted || (state == Down && !isAlertActive(d.alerts(), alert))
 }
 
 // intentSequence returns the sequence of the record that set the leader info,

@@ -82,6 +82,21 @@ func TestWanted(t *testing.T) {
 	})
 }
 
+// rule TargetFailing, rule PublishedDrift
+func TestDeletedNamespaceOfATarget(t *testing.T) {
+	const (
+		note      = "watch target=w gap=true workload.name=deployment/web "
+		isShown   = `policy targets=[{"name":"cm","kind":"zk"}]; ` + aReports + "push cm ok; " + note + "; "
+		isRefused = "push cm failed permanent=true attempt=$sequence; "
+		isGone    = "watch target=cm revision=$sequence entry=null; " + isRefused
+		hasNone   = note + "workload.epoch=$epoch; wait 1h"
+	)
+	requireStates(t, []decisionCase{
+		{"the pod goes first", isShown + aStops + isGone + "|" + hasNone + "|" + bReports + isRefused, "down | not-wanted | led PublishedDrift TargetFailing"},
+		{"the object goes first", isShown + isGone + "|" + aStops + "|" + hasNone, "led TargetFailing | down TargetFailing | not-wanted"},
+	})
+}
+
 // rule Page, rule CrashLoop, rule LeaderUnhealthy, rule LeaderUnknown
 func TestPages(t *testing.T) {
 	lives := func(n int, length, end string) string {

@@ -142,7 +142,8 @@ func testEpisodes(t *testing.T) {
 		assert.Equal(t, e.pages == "NoLeader", err != nil, "check of %s: %v", e.Name, err)
 	}
 	i.Run("kubectl -n managed-at-zero get configmap leader-work") // a client may mount it
-	i.Run("journald verify")
+	i.Run("journald forget deleted-namespace/work --reason test") // until then its Lease counts as missing
+	i.Await("journald verify", "")
 	stop()
 	i.Run("helm uninstall journald -n journald && kubectl delete namespace --ignore-not-found " + namespaces)
 }
