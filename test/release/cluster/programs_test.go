@@ -63,6 +63,8 @@ func (p program) endure(t *testing.T) {
 	require.NotEqual(t, third, p.settle())
 	p.Run("kubectl uncordon " + node + " && journald include --host " + node + " --reason test")
 
-	require.Regexp(t, `^(start stop ){3,}start $`, p.Run(`awk '$3 != 0 {printf "%s ", $1}' `+log), "never two at once")
+	// The work may still note its own stop while its container is being killed.
+	steps := p.Run(`awk '$3 != 0 {printf "%s ", $3 == "killed" ? $3 : $1}' ` + log)
+	require.Regexp(t, `^(start (stop|killed|stop killed|killed stop) ){3,}start $`, steps, "never two at once:\n%s", p.Run("cat "+log))
 	t.Log(p.Run("journald history -o wide works/leases/" + p.app))
 }
