@@ -90,6 +90,9 @@ operations/deploy-on-kubernetes.md:
   One manifest: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
   Kustomize: [test/integrations/deploy.TestManifestAndKustomize, test/release/cluster.TestCluster]
   Helm: [test/integrations/deploy.TestHelm, test/release/cluster.TestCluster]
+  After a refused rollback: [test/release/cluster.TestCluster]
+  Grow a volume: [test/release/cluster.TestCluster]
+  A signing key from a Secret: [test/release/cluster.TestCluster]
   TLS and identities: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
   A port-forward with TLS: [test/integrations/deploy.TestHelmWithIdentities, test/release/cluster.TestCluster]
 operations/install.md:

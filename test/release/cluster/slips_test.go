@@ -102,7 +102,6 @@ func (r release) keepsItsMembers() {
 func (r release) growsItsVolumes() {
 	const pods = "get pods -l app.kubernetes.io/name=leader-journald -o jsonpath={.items[*].metadata.uid}"
 	before := r.kubectl(pods)
-	r.Replace = []string{"deploy/helm/leader-journald", packagedChart}
 	r.Follow(docpage.Read(r.t, guide, "Grow a volume"))
 	r.awaitRollout()
 	require.Equal(r.t, "20Gi 20Gi 20Gi 20Gi", r.kubectl("get statefulset,pvc -o jsonpath={..requests.storage}"))
