@@ -15,6 +15,8 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // HTTP checks the response of a web server. It opens a new connection for each
@@ -70,7 +72,7 @@ func (h HTTP) validate() error {
 }
 
 func (h HTTP) newTransport() (*http.Transport, error) {
-	t := &http.Transport{DisableKeepAlives: true, DialContext: new(net.Dialer).DialContext}
+	t := &http.Transport{DisableKeepAlives: true, DialContext: network.Via(new(net.Dialer)).DialContext}
 	if h.CA == "" {
 		return t, nil
 	}

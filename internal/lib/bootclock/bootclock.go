@@ -1,5 +1,3 @@
-//go:build unix
-
 // Package bootclock reads a clock that nobody can set, that all processes of a
 // machine share, and that runs on while the machine is suspended.
 package bootclock
@@ -7,14 +5,13 @@ package bootclock
 import (
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // Now returns the time since the machine has started.
 func Now() time.Duration {
-	var now unix.Timespec
-	if err := unix.ClockGettime(id, &now); err != nil {
-		panic("read the boot clock: " + err.Error()) // every kernel that runs Go has it
+	if network.Simulated() != nil { // a test in virtual time, of which the kernel knows nothing
+		return time.Duration(time.Now().UnixNano())
 	}
-	return time.Duration(now.Nano())
+	return sinceBoot()
 }

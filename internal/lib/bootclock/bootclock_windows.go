@@ -6,5 +6,4 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Now returns the time since the machine has started.
-func Now() time.Duration { return windows.DurationSinceBoot() }
+func sinceBoot() time.Duration { return windows.DurationSinceBoot() }

@@ -41,6 +41,7 @@ type runCommand struct {
 	*cli.Remote
 	group, component string
 	command          []string
+	standIn          Program
 
 	name, address, listen string
 	priority              int
@@ -84,8 +85,19 @@ const (
 )
 
 // Command returns `journald run`.
-func Command(r *cli.Remote) *cobra.Command {
-	o := &runCommand{Remote: r, ticked: bootclock.Now()}
+func Command(r *cli.Remote) *cobra.Command { return Simulate(r, nil) }
+
+// Program stands in for the command in tests in virtual time, where a child process would stop the clock.
+type Program interface {
+	// Check returns why it can't start, or nil.
+	Check() error
+	// Run returns when the work is done, or after term has ended.
+	Run(term context.Context) job.Exit
+}
+
+// Simulate is [Command] with a stand-in, unless that is nil.
+func Simulate(r *cli.Remote, standIn Program) *cobra.Command {
+	o := &runCommand{Remote: r, standIn: standIn, ticked: bootclock.Now()}
 	c := &cobra.Command{
 		Use:   "run GROUP/COMPONENT [-- COMMAND...]",
 		Short: "Run a command on one host at a time",
@@ -210,10 +222,12 @@ var errCannotStart = errors.New("the command can't start")
 
 // checkCommand is called before the election, since a standby must not find this out when it is needed.
 func (o *runCommand) checkCommand() error {
-	if len(o.command) == 0 {
-		return nil
+	var err error
+	if o.standIn != nil {
+		err = o.standIn.Check()
+	} else if len(o.command) > 0 {
+		err = job.Check(o.command[0])
 	}
-	err := job.Check(o.command[0])
 	if err == nil {
 		return nil
 	}

@@ -54,6 +54,9 @@ func (w *will) traceID() string {
 
 // runWitnessed runs the command so that its guard or a restart can prove the end of the term.
 func (o *runCommand) runWitnessed(term context.Context, j *job.Job, w *will) (exit job.Exit, err error) {
+	if o.standIn != nil {
+		return o.standIn.Run(term), nil
+	}
 	defer o.stopTrace.Work()()
 	if _, lease := j.Lease(); w.Lease == "" {
 		w.Patience = min(lease, maxPatience)
@@ -81,7 +84,7 @@ func (c *runClient) appendWitnessed(ctx context.Context, events []journal.Event)
 	} else if d, i := findEvent[*journal.Leave](events); d != nil {
 		report = &witness.Proof{Reason: d.Reason, At: events[i].Time}
 	}
-	if report == nil || c.run.lease != "" || len(c.run.command) == 0 {
+	if report == nil || c.run.lease != "" || len(c.run.command) == 0 || c.run.standIn != nil {
 		return c.Client.Append(ctx, events...)
 	}
 	c.run.stopTrace.Note((&will{Incarnation: c.incarnation}).traceID(), report)
