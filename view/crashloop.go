@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -86,6 +87,13 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 	}
 	if f.role == journal.RoleObserver {
 		s.Unnoticed = policy.Duration(min(f.view.time.Sub(stopped), time.Duration(g.Policy.Health.StaleAfter)))
+	}
+}
+
+// endAbandonedLoop drops the series when its page ends because no leader is wanted, or the service's return would page at once.
+func (f *recordApplier) endAbandonedLoop(d *journal.Clear) {
+	if h := f.component.Handover; h != nil && d.Name == alertNoLeader && !d.Led && f.group.has(feature.WantedLeaders) {
+		h.Failures = nil
 	}
 }
 

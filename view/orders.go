@@ -416,6 +416,7 @@ func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
 	} else {
 		f.component.resetStateBehindAlert(d.Name, f.view.time)
 		f.noteRecoveredLeader(d)
+		f.endAbandonedLoop(d)
 	}
 	return f.appliedResult()
 }

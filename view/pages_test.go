@@ -199,3 +199,10 @@ func TestTrialDoesNotEndWhileJournaldIsAway(t *testing.T) {
 	require.NoError(t, s.Play("wait 15s"))
 	require.NotContains(t, s.state(t), "NoLeader")
 }
+
+func TestLoopIsOverOnceNoLeaderIsWanted(t *testing.T) {
+	loop := strings.Repeat(bReports+"wait 15s; revoke failed; ", 4)
+	requireStates(t, []decisionCase{
+		{"it returns healthy", loop + "|" + isOptional + "leave b; wait 1h |" + bReports + "wait 5s", "down NoLeader | not-wanted | led"},
+	})
+}
