@@ -72,3 +72,18 @@ func TestReplicaThatCatchesUpProvesNoWork(t *testing.T) {
 		require.Equal(t, at(tc.proven), l[alive.Key{}].proof.until, name)
 	}
 }
+
+// A member starts 100 s after a leader's death, and reads its last heartbeat.
+func TestOldHeartbeatDatesADeathByItsOwnTime(t *testing.T) {
+	died := time.Now()
+	for _, clockError := range []time.Duration{0, -time.Hour} {
+		l := &lapseTracker{renewals: renewalLog{}, clock: clockReading{log: died, own: died}}
+		c := &alive.Change{Received: died.Add(100 * time.Second), Stored: died.Add(clockError)}
+		c.Incarnation, c.Revision = "1", 1
+		l.renewals.heartbeatReceived(c, &view.Group{Policy: policy.Default()})
+		require.WithinDuration(t, died, l.silentSince(&supersededTerm{
+			holder: view.Holder{Incarnation: "1"}, began: died.Add(-24 * time.Hour), interval: 5 * time.Second,
+			lastSign: died.Add(-time.Second), until: died.Add(120 * time.Second),
+		}), time.Second)
+	}
+}

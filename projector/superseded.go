@@ -45,7 +45,7 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 		return nil
 	}
 	holder, lastSign := view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}, g.LastRepeat(component)
-	if c.lapses.proofOf(holder).heardAt.IsZero() {
+	if c.lapses.proofOf(holder).until.IsZero() {
 		lastSign = cmp.Or(lastSign, c.lapses.signBeforeOutage(g, t.Candidate), c.lapses.signOfReplaced(g, t))
 	}
 	return &supersededTerm{
@@ -93,8 +93,8 @@ func (l *lapseTracker) lapsesOfKilled(work *Work) (notes []lapseNote) {
 func (l *lapseTracker) silentSince(t *supersededTerm) time.Time {
 	proof := l.proofOf(t.holder)
 	heardAt := l.clock.toLog(proof.heardAt)
-	if proof.until.IsZero() && !proof.stored.IsZero() && proof.stored.Before(heardAt) {
-		heardAt = proof.stored // a member that starts gets the last heartbeat from the others, however old it is
+	if stored := laterTime(proof.stored, t.lastSign); proof.until.IsZero() && !stored.IsZero() && stored.Before(heardAt) {
+		heardAt = stored // a member that starts gets the last heartbeat from the others, however old it is
 	}
 	if last := laterTime(t.lastSign, t.began); proof.heardAt.IsZero() && !t.lastSign.IsZero() && t.until.Sub(last) > t.interval {
 		return last
