@@ -9,19 +9,21 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
-
-	"github.com/leadership-journal/journald/config"
-	"github.com/leadership-journal/journald/policy"
 )
 
 var connections = map[string]func() connection{
 	"events":   func() connection { return &byEvents{replicas{}} },
 	"lease":    func() connection { return &byLease{} },
-	"lock":     func() connection { return &byLock{replicas{}} },
+	"lock":     func() connection { return &byLock{replicas: replicas{}} },
+	"locks":    func() connection { return &byLock{replicas: replicas{}, hasTwoLocks: true} },
+	"agent":    func() connection { return &byProcess{mainOfAgent, map[*pod]*process{}} },
+	"run":      func() connection { return &byRun{byProcess{mainOfRun, map[*pod]*process{}}} },
+	"cron":     func() connection { return &byCron{} },
 	"guarded":  func() connection { return &byConfigMap{} },
 	"campaign": func() connection { return &byCampaign{replicas{}} },
 }
@@ -59,6 +61,7 @@ type replica struct {
 	dueAt    int
 	reported uint64 // the revision or epoch under which it leads, or 0
 	cursor   string
+	serial   int
 	validTo  time.Time
 	unsent   []object
 }
@@ -94,7 +97,19 @@ func (l *life) reasonToStop(p *pod) string {
 }
 
 func (replicas) sayGoodbye(l *life, p *pod) bool {
-	return l.request(l.route("resign"), object{"candidate": p.name, "incarnation": "1", "reason": l.reasonToStop(p)}, new(any))
+	request := object{"candidate": p.name, "incarnation": p.incarnation, "reason": l.reasonToStop(p)}
+	if l.end != "finished" {
+		l.omit(request)
+	}
+	return l.request(l.route("resign"), request, new(any))
+}
+
+// omit removes the optional fields that this service does not send.
+func (l *life) omit(request object) object {
+	for _, field := range l.omitted {
+		delete(request, field)
+	}
+	return request
 }
 
 type routeAnswer struct {
@@ -102,12 +117,17 @@ type routeAnswer struct {
 	Leads                    bool
 	Epoch                    uint64
 	AskAgainInMs, ValidForMs int
+	StepDown, StandBack      bool
+	Locks                    map[string]routeAnswer
 }
 
-// ask sends one request of the loop that the routes lock and campaign share.
+// ask sends one request of the loop that the routes lock, locks and campaign share.
 func (r *replica) ask(l *life, p *pod, route string, request object) (answer routeAnswer, ok bool) {
-	request["candidate"], request["incarnation"], request["address"], request["cursor"] = p.name, "1", p.name+":80", r.cursor
-	if r.dueAt = l.now() + 1; !l.request(l.route(route), request, &answer) {
+	request["candidate"], request["incarnation"], request["address"], request["cursor"] = p.name, p.incarnation, p.name+":80", r.cursor
+	if request["host"] = p.name; p.isSick.Load() {
+		request["unhealthy"] = "its database is down"
+	}
+	if r.dueAt = l.now() + 1; !l.request(route, l.omit(request), &answer) {
 		return answer, false
 	}
 	r.cursor, r.dueAt = answer.Cursor, l.now()+(answer.AskAgainInMs+999)/1000
@@ -115,7 +135,25 @@ func (r *replica) ask(l *life, p *pod, route string, request object) (answer rou
 }
 
 // byLock follows docs/guides/report-a-lock.md.
-type byLock struct{ replicas }
+type byLock struct {
+	replicas
+	hasTwoLocks bool // which go together, and are reported on the route locks
+}
+
+func (*byLock) episodes() []episode {
+	return slices.Concat(commonEpisodes, electorEpisodes, steeredEpisodes)
+}
+
+func (c *byLock) send(l *life, p *pod, holding object) (routeAnswer, bool) {
+	r := c.of(p)
+	if r.serial++; !c.hasTwoLocks {
+		holding["serial"] = r.serial
+		return r.ask(l, p, l.route("lock"), holding)
+	}
+	request := object{"serial": r.serial, "locks": object{l.component: l.omit(holding), "worker": holding}}
+	answer, ok := r.ask(l, p, "/v1/groups/"+l.group+"/locks", request)
+	return answer.Locks[l.component], ok
+}
 
 func (c *byLock) report(l *life) {
 	for _, p := range l.pods {
@@ -124,7 +162,11 @@ func (c *byLock) report(l *life) {
 			if r.reported = l.revisionOf(p); r.reported != 0 && !p.cannotStart {
 				request = object{"session": fmt.Sprint("s", r.reported), "lock": object{"kind": "zk", "revision": r.reported}}
 			}
-			r.ask(l, p, "lock", request)
+			if answer, ok := c.send(l, p, request); ok {
+				if p.standsBack = answer.StandBack || answer.StepDown; answer.StepDown && l.holder == p {
+					l.release()
+				}
+			}
 		}
 	}
 }
@@ -132,11 +174,9 @@ func (c *byLock) report(l *life) {
 // byCampaign follows docs/guides/any-language.md.
 type byCampaign struct{ replicas }
 
-func (*byCampaign) configure(l *life) {
-	g := config.Group{Name: l.group, Policy: l.config.Settings.Defaults.Policy}
-	l.isManaged, g.Policy.Election = true, policy.Managed
-	l.config.Settings.Groups = append(l.config.Settings.Groups, g)
-}
+func (*byCampaign) configure(l *life) { l.isManaged = true }
+
+func (*byCampaign) episodes() []episode { return slices.Concat(commonEpisodes, steeredEpisodes) }
 
 func (c *byCampaign) report(l *life) {
 	l.holder = nil
@@ -150,7 +190,7 @@ func (c *byCampaign) report(l *life) {
 			continue // it takes this second to stop
 		}
 		for sent := time.Now(); l.now() >= r.dueAt; sent = time.Now() {
-			if answer, ok := r.ask(l, p, "campaign", object{"epoch": r.reported}); answer.Leads {
+			if answer, ok := r.ask(l, p, l.route("campaign"), object{"epoch": r.reported}); answer.Leads {
 				r.reported, r.validTo = answer.Epoch, sent.Add(time.Duration(answer.ValidForMs)*time.Millisecond)
 			} else if ok {
 				r.reported = 0
@@ -165,6 +205,8 @@ func (c *byCampaign) report(l *life) {
 
 // byEvents follows docs/reference/clients.md: a leader repeats its grant, and each event keeps its time until it is stored.
 type byEvents struct{ replicas }
+
+func (*byEvents) episodes() []episode { return slices.Concat(commonEpisodes, electorEpisodes) }
 
 func (r *replica) queue(p *pod, kind string, data object) {
 	data["candidate"], data["session"] = p.name, fmt.Sprint("s", r.reported)
@@ -191,7 +233,7 @@ func (c *byEvents) report(l *life) {
 			r.queue(p, "revoke", object{"reason": "released"})
 		}
 		if r.reported = revision; revision != 0 && (isNew || l.now() >= r.dueAt) {
-			r.queue(p, "grant", object{"lock": object{"kind": "zk", "revision": revision}, "follows": "*"})
+			r.queue(p, "grant", l.omit(object{"lock": object{"kind": "zk", "revision": revision}, "follows": "*"}))
 			r.dueAt = l.now() + interval
 		}
 		if isNew && revision != 0 && !p.cannotStart {

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -55,14 +56,14 @@ func (c *byConfigMap) report(l *life) {
 	next, isReleased := c.shown, l.holder == nil && l.freeAt == l.now()+1 && time.Since(c.aliveAt) < interval*time.Second
 	var lastRenewal time.Time
 	switch p := l.holder; {
-	case l.end != "" && !l.isEndUnannounced && len(l.pods) == 0:
+	case l.end == "finished" && len(l.pods) == 0:
 		next.Holder, next.Entry, next.Deleted = "", nil, true
 	case p != nil:
-		if next.Holder != "" && next.Holder != p.name {
+		if next.Holder != "" && next.Holder != p.identity() {
 			lastRenewal = c.aliveAt
 		}
 		c.aliveAt = time.Now()
-		if next.Holder, next.Deleted, c.renewedAt = p.name, false, time.Now(); !p.cannotStart {
+		if next.Holder, next.Deleted, c.renewedAt = p.identity(), false, time.Now(); !p.cannotStart {
 			next.Entry = &journal.LeaderInfo{Session: fmt.Sprint("s", l.revision), Address: p.name + ":80"}
 		}
 	case isReleased:
@@ -79,6 +80,8 @@ func (c *byConfigMap) report(l *life) {
 		c.changed <- next
 	}
 }
+
+func (*byConfigMap) episodes() []episode { return slices.Concat(commonEpisodes, electorEpisodes) }
 
 func (*byConfigMap) sayGoodbye(*life, *pod) bool { return true }
 

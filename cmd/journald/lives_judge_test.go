@@ -53,9 +53,11 @@ func (p *pager) alerts(group string) []page {
 	return slices.DeleteFunc(slices.Clone(p.firing), func(n page) bool { return n.Group != group && n.Group != "" })
 }
 
-func (m moment) isLed() bool  { return m.leader != "" }
-func (m moment) isDown() bool { return m.isWanted && !m.isLed() }
-func (m moment) isAway() bool { return !m.isUp }
+func (m moment) isLed() bool     { return m.leader != "" }
+func (m moment) isDown() bool    { return m.isWanted && !m.isLed() }
+func (m moment) isWorking() bool { return m.works }
+func (m moment) isOutage() bool  { return m.isWanted && !m.works }
+func (m moment) isAway() bool    { return !m.isUp }
 
 // count returns the number of seconds from one to before another that match.
 func (l *life) count(from, to int, matches func(moment) bool) (n int) {
@@ -81,24 +83,88 @@ func (l *life) expect(holds bool, format string, args ...any) {
 	}
 }
 
-// judgeThePager is called each second.
-func (l *life) judgeThePager() {
-	now, alerts := l.now(), l.pager.alerts(l.group)
-	if slices.ContainsFunc(alerts, func(p page) bool { return p.Severity == "critical" }) {
-		isNew := l.rangAt != now-1
-		l.rangAt = now
-		wasAway := l.count(now-2*interval, now, moment.isAway) > 0
-		// After a crash loop, the alert stays until a term has lasted for two intervals (rule CrashLoop).
-		l.expect(l.count(now-2*interval-2, now, moment.isDown) > 0 || wasAway, "%v without an outage", alerts)
-		l.expect(!isNew || wasAway || l.count(now-noticedWithin, now, moment.isDown) >= staleAfter-2*interval, "%v for a short outage", alerts)
+func (l *life) wasUpFor(seconds int) bool {
+	return l.journald != nil && l.count(l.now()-seconds, l.now(), moment.isAway) == 0
+}
+
+// outageBegan returns the second since which the owner has wanted work and got none, or else the present one.
+func (l *life) outageBegan() int {
+	began := l.now()
+	for began > 0 && l.truth[began-1].isPromised && !l.truth[began-1].works {
+		began--
 	}
-	if l.count(now-noticedWithin, now, func(m moment) bool { return m.isUp && m.isPromised && !m.isLed() }) == noticedWithin {
-		l.expect(l.rangAt > now-interval, "an outage pages nobody")
-		if l.random.IntN(20) == 0 && l.journald != nil {
+	return began
+}
+
+// judgeThePager is called each second. It knows what the owner wants and whether work was done, and allows one interval for reports.
+func (l *life) judgeThePager() {
+	now, alerts, rang := l.now(), l.pager.alerts(l.group), l.rings
+	switch l.rings = slices.ContainsFunc(alerts, func(p page) bool { return p.Severity == "critical" }); {
+	case l.rings && !rang:
+		l.rangSince = now
+		l.note("paged: %v", alerts)
+		l.expect(l.mayPage(), "%v without an outage of leaderlessAfter", alerts)
+	case l.rings:
+		within := l.recoveryTime()
+		isProven := l.wasUpFor(max(within, lockLife+interval)) // after journald's return, a lease must run out or be renewed
+		l.expect(l.count(now-within, now, moment.isOutage) > 0 || !isProven, "%v after the recovery", alerts)
+	case rang:
+		l.note("all clear")
+		l.clearedAt = now
+	}
+	if now == l.clearedAt+1 { // the work of a process shows in the truth of the next second
+		l.expect(now-l.outageBegan() <= interval || l.cron != nil && !l.wasUpFor(period), "an all-clear during an outage")
+	}
+	if l.mustPage() && now != l.clearedAt {
+		l.expect(l.rings, "an outage pages nobody")
+		if now%20 == 0 {
 			r := l.run("check", l.group)
 			l.expect(r.code == query.CheckCritical, "during an outage, check says %s", r.out)
 		}
 	}
+}
+
+// mayPage reports whether there has just been an outage that deserves a page.
+func (l *life) mayPage() bool {
+	now := l.now()
+	if l.cron != nil {
+		return l.count(now-interval, now, moment.isOutage) > 0
+	}
+	unproven := l.recoveryTime() - interval
+	return l.count(now-unproven, now, moment.isOutage) > 0 && l.count(now-unproven-trial, now, moment.isOutage) >= leaderlessAfter-interval
+}
+
+// mustPage reports whether an outage has outlasted its delay, and the time that everybody gets after journald's return.
+func (l *life) mustPage() bool {
+	began, delay, grace := l.outageBegan(), leaderlessAfter, leaderlessAfter
+	switch {
+	case l.count(began, l.now(), moment.isLed) > 0: // journald must first hear three checks fail
+		delay, grace = delay+3*interval, grace+3*interval
+	case !l.isManaged && l.count(began, l.now(), func(m moment) bool { return m.lacksReports || m.isAway() }) > 0:
+		delay = staleAfter
+	}
+	return !l.isPatient && l.now()-began > delay+interval && l.wasUpFor(grace+interval)
+}
+
+// recoveryTime returns for how long work must go on before a page ends. After short terms, the next must outlast the trial.
+func (l *life) recoveryTime() int {
+	for second, ends := l.now()-1, 0; second > max(l.rangSince-staleAfter-trial, 0); second-- {
+		if before := l.truth[second-1].holder; before != nil && before != l.truth[second].holder {
+			if ends++; ends > 1 {
+				return trial + l.crashShowsWithin() + interval
+			}
+		}
+	}
+	return 2 * interval
+}
+
+// crashShowsWithin is the time by which rule Page extends the trial. An observer goes by how late it saw the last crash.
+func (l *life) crashShowsWithin() int {
+	switch l.connection.(type) {
+	case *byLease, *byConfigMap:
+		return staleAfter
+	}
+	return lockLife
 }
 
 // judgeTheRoute holds the answer that clients act on against the state that operators see.
@@ -113,15 +179,31 @@ func (l *life) judgeTheRoute() {
 	}
 }
 
+// findings returns those of check and of the pager. The hold-down of a pod that kept crashing may outlast the life.
+func (l *life) findings() (all []string) {
+	if r := l.run("check", l.group); r.code != 0 {
+		all = strings.Split(strings.TrimSpace(r.out), "\n")
+	}
+	for _, p := range l.pager.alerts(l.group) {
+		all = append(all, p.Alert)
+	}
+	return slices.DeleteFunc(all, func(f string) bool { return l.end == "" && strings.Contains(f, "CandidateFailing") })
+}
+
 func (l *life) judgeTheCalm() {
-	r := l.run("check", l.group)
-	l.expect(r.code == 0 && len(l.pager.alerts(l.group)) == 0, "findings remain: %v, %s", l.pager.alerts(l.group), r.out)
+	findings := l.findings()
+	l.expect(len(findings) == 0, "findings remain: %q", findings)
 }
 
 // judgeThePast holds the page's data against the truth, second by second, and the other answers against both.
 func (s *site) judgeThePast(random *rand.Rand) {
 	end := s.lives[0].now() - 1
 	for _, l := range s.lives {
+		if l.cron != nil {
+			l.cron.judgeFailedRuns(l)
+			continue
+		}
+		l.judgeOutages()
 		l.drawn = l.timeline()
 		for second, state := range l.drawn {
 			l.judgeAnswer("the page", second, state)
@@ -154,7 +236,9 @@ func (l *life) judgeAnswer(source string, second int, state string) {
 		// The lapse of a Lease ends the doubt about its holder, but an outage of journald makes the wait for it begin anew.
 		_, isLease := l.connection.(*byLease)
 		isSettled := isLease && l.count(second-lockLife-interval, second+lockLife+interval, moment.isAway) == 0
-		isTrue = func(m moment) bool { return m.isAway() || (m.lacksReports && !isSettled) }
+		// A killed journald has last saved its signs up to an interval before.
+		isUnsaved := slices.ContainsFunc(l.kills, func(at int) bool { return second < at && at-second <= 2*interval+1 })
+		isTrue = func(m moment) bool { return m.isAway() || isUnsaved || (m.lacksReports && !isSettled) }
 	case "":
 		isTrue = func(m moment) bool { return !m.isPromised || second < interval }
 	}
@@ -167,6 +251,7 @@ func (s *site) textOf(second int) string { return s.timeOf(second).UTC().Format(
 func (l *life) timeline() []string {
 	type span struct {
 		Candidate           string
+		Confirmed           bool
 		Since, Until, Ended time.Time
 		Cause               struct{ Kind string }
 	}
@@ -176,19 +261,22 @@ func (l *life) timeline() []string {
 		}
 		Unobserved []span
 	}
-	require.True(l.t, l.request("/v1/timeline?group="+l.group, nil, &data))
+	require.True(l.t, l.request("/v1/timeline?group="+l.group+"&component="+l.component, nil, &data))
 	require.Len(l.t, data.Lanes, 1)
 	drawn := make([]string, l.now())
 	draw := func(state string, since, until time.Time) {
 		for second := range drawn {
-			if at := l.timeOf(second).Add(time.Second / 2); at.After(since) && (until.IsZero() || at.Before(until)) {
+			if at := l.timeOf(second).Add(time.Second / 2); !at.Before(since) && (until.IsZero() || at.Before(until)) {
 				drawn[second] = state
 			}
 		}
 	}
 	lastTerms := map[string]span{}
 	for _, s := range data.Lanes[0].Terms {
-		draw(s.Candidate, s.Since, s.Ended)
+		s.Candidate, _, _ = strings.Cut(s.Candidate, "_") // see pod.identity
+		if s.Confirmed {
+			draw(s.Candidate, s.Since, s.Ended)
+		}
 		if s.Since.After(lastTerms[s.Candidate].Since) {
 			lastTerms[s.Candidate] = s
 		}
@@ -233,7 +321,39 @@ func (s *site) judgeRange(from, to int) {
 		gaps[c.Group] = time.Duration(c.Leaderless).Seconds()
 	}
 	for _, l := range s.lives {
-		l.judgeFigures(from, to, led[l.group], down[l.group], gaps[l.group])
+		if l.cron == nil {
+			l.judgeFigures(from, to, led[l.group], down[l.group], gaps[l.group])
+		}
+	}
+}
+
+type reportedFigures struct {
+	LedSeconds, DowntimeSeconds, UnobservedSeconds, UnhealthySeconds float64
+	FailedRuns                                                       int
+}
+
+func (l *life) figures(from, to int) (f reportedFigures) {
+	var report struct{ Components []reportedFigures }
+	out := l.must("report", l.subject(), "--from", l.textOf(from), "--to", l.textOf(to), "-o", "json")
+	require.NoError(l.t, json.Unmarshal([]byte(out), &report))
+	if len(report.Components) > 0 {
+		f = report.Components[0]
+	}
+	return f
+}
+
+// judgeOutages wants each long outage in some figure of the report, also if leaders have failed their checks or kept crashing.
+func (l *life) judgeOutages() {
+	for from, to := 0, 0; to < l.now(); to++ {
+		if m := l.truth[to]; m.isPromised && !m.works {
+			continue
+		}
+		if to-from > trial && l.count(from-interval, to+interval, moment.isAway) == 0 {
+			f := l.figures(from, to)
+			shown := int(f.DowntimeSeconds + f.UnobservedSeconds + f.UnhealthySeconds)
+			l.expect(shown >= to-from-2*interval, "report shows %d s of the outage from %s to %s", shown, l.textOf(from), l.textOf(to))
+		}
+		from = to + 1
 	}
 }
 
@@ -260,8 +380,9 @@ func (l *life) judgeWhy(second int) {
 	case strings.Contains(answer, "The leader is unknown"):
 		l.judgeAnswer("why", second, "unknown")
 	case strings.HasPrefix(rest, "has led since"):
+		name, _, _ = strings.Cut(name, "_")
 		l.judgeAnswer("why", second, name)
-	default:
-		l.expect(l.isNear(second, func(m moment) bool { return !m.isLed() }), "at %s, why says %s", l.textOf(second), answer)
+	case !l.isNear(second, func(m moment) bool { return !m.isLed() }):
+		l.judgeAnswer("why", second, "down")
 	}
 }

@@ -28,6 +28,8 @@ type byLease struct {
 
 func (c *byLease) configure(l *life) { c.namespace, l.component = l.group, "leases/web" }
 
+func (*byLease) episodes() []episode { return slices.Concat(commonEpisodes, electorEpisodes) }
+
 func (c *byLease) sayGoodbye(*life, *pod) bool { return true }
 
 func (c *byLease) report(l *life) {
@@ -55,7 +57,7 @@ func (c *byLease) report(l *life) {
 		}
 		if l.now() >= c.renewsAt {
 			c.renewsAt = l.now() + 2
-			c.write(&l.cluster, l.holder.name)
+			c.write(&l.cluster, l.holder.identity())
 		}
 	case c.holder != nil:
 		if c.holder = nil; l.freeAt <= l.now()+1 { // the holder was not killed

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -18,26 +19,36 @@ import (
 )
 
 // TestLives plays the lives of services against a real journald, and compares journald's answers with
-// the truth that each life has kept. JOURNALD_LIVES is their number. Most of the cost is that
-// of an idle journald, so many services share one.
+// the truth that each life has kept. JOURNALD_LIVES is their number, and by default there is one of
+// each kind. Much of the cost is that of an idle journald, so many services share one.
 func TestLives(t *testing.T) {
-	const livesPerSite = 25
+	kinds := slices.Sorted(maps.Keys(connections))
+	livesPerSite := 3 * len(kinds)
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("JOURNALD_SEED"), fmt.Sprint(rand.Uint32())), 10, 64)
 	require.NoError(t, err)
-	count, err := strconv.Atoi(cmp.Or(os.Getenv("JOURNALD_LIVES"), "10"))
+	count, err := strconv.Atoi(cmp.Or(os.Getenv("JOURNALD_LIVES"), fmt.Sprint(len(kinds))))
 	require.NoError(t, err)
-	kinds := slices.Sorted(maps.Keys(connections))
 	for ; count > 0; count, seed = count-livesPerSite, seed+1 {
 		virtual.Run(t, fmt.Sprint(seed), func(t *testing.T) {
 			s := newSite(t, seed)
 			for i := range min(count, livesPerSite) {
 				s.addLife(kinds[i%len(kinds)], (*life).playEpisodes)
 			}
-			s.playLives(func(now int, random *rand.Rand) (from, until int) {
-				from = now + noticedWithin + random.IntN(300)
-				return from, from + []int{1, 4, 9, 25, 70}[random.IntN(5)]
+			s.playLives(func(now int, random *rand.Rand) absence {
+				from := now + leaderlessAfter + 2*interval + random.IntN(400)
+				return absence{from: from, until: from + pick(random, 1, 4, 9, 25, 70), isKilled: pick(random, false, true)}
 			})
 		})
+	}
+}
+
+// restarts returns the plan for orderly restarts of journald, which begin at these seconds.
+func restarts(length int, seconds ...int) func(int, *rand.Rand) absence {
+	return func(now int, _ *rand.Rand) absence {
+		if i := slices.IndexFunc(seconds, func(second int) bool { return second > now }); i >= 0 {
+			return absence{from: seconds[i], until: seconds[i] + length}
+		}
+		return absence{from: math.MaxInt, until: math.MaxInt}
 	}
 }
 
@@ -46,7 +57,7 @@ func TestLossesAroundAnOutage(t *testing.T) {
 	for _, loss := range losses {
 		virtual.Run(t, loss.name, func(t *testing.T) {
 			s := newSite(t, 1)
-			for _, kind := range slices.Sorted(maps.Keys(connections)) {
+			for _, kind := range []string{"campaign", "events", "guarded", "lease", "lock"} {
 				for _, second := range []int{80, 88, 96, 98, 105, 128} {
 					s.addLife(kind, func(l *life) {
 						l.start()
@@ -56,9 +67,46 @@ func TestLossesAroundAnOutage(t *testing.T) {
 					})
 				}
 			}
-			s.playLives(func(now int, _ *rand.Rand) (from, until int) { return 10*now + 100, 10*now + 125 })
+			s.playLives(restarts(25, 100))
 		})
 	}
+}
+
+// A dead leader's last sign is passed on from one instance to the next, whenever the service returns.
+func TestDeathBeforeSeveralRestarts(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newSite(t, 1)
+		for _, kind := range []string{"events", "lock"} {
+			for i, back := range []int{110, 111, 130, 131, 150, 151, 190, 191} {
+				s.addLife(kind, func(l *life) {
+					l.pass(80 - l.now())
+					leader := l.holder
+					l.forEachPod(l.kill)
+					if l.pass(back - l.now()); i%2 == 0 {
+						l.restart(leader)
+					}
+					l.install()
+				})
+			}
+		}
+		s.playLives(restarts(2, 100, 120, 140))
+	})
+}
+
+// The heartbeats that a restarted replica finds under its name are those of its dead predecessor, and no fork's.
+func TestRestartAfterACrashPagesNobody(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newSite(t, 1)
+		s.addLife("locks", func(l *life) {
+			l.scaleToOne()
+			crashed := l.holder
+			l.kill(crashed)
+			l.pass(interval)
+			l.restart(crashed)
+			l.pass(leaderlessAfter)
+		})
+		s.playLives(restarts(0))
+	})
 }
 
 // After a restart of journald, a dead leader can be unknown while its lease still runs.
@@ -75,7 +123,7 @@ func TestRouteAfterADeathAroundARestart(t *testing.T) {
 				}
 			})
 		}
-		s.playLives(func(now int, _ *rand.Rand) (from, until int) { return 10*now + 100, 10*now + 104 })
+		s.playLives(restarts(4, 100))
 	})
 }
 
@@ -97,7 +145,7 @@ var losses = []episode{
 		l.start()
 	}},
 	{"an uninstall without a goodbye", func(l *life) {
-		l.end, l.isEndUnannounced = "uninstalled", true
+		l.retire("uninstalled")
 		l.forEachPod(l.kill)
 		l.awaitNotice(noticedWithin)
 		l.install()
@@ -116,132 +164,4 @@ func (l *life) live(awaitSecond func(struct{}) bool) {
 	for l.finished++; !l.isOver; {
 		l.pass(1)
 	}
-}
-
-// playEpisodes plays all episodes in a random order.
-func (l *life) playEpisodes() {
-	for _, i := range l.random.Perm(len(episodes)) {
-		l.note("%s", episodes[i].name)
-		l.passBetween(1, 10)
-		l.awaitLeader()
-		episodes[i].play(l)
-		l.settle()
-	}
-	l.rest()
-}
-
-// episode is a story that begins and ends with a working leader.
-type episode struct {
-	name string
-	play func(*life)
-}
-
-var episodes = []episode{
-	{"a rollout", func(l *life) {
-		for _, old := range slices.Clone(l.pods) {
-			l.start()
-			l.passBetween(2, 8)
-			l.replace(old)
-			l.passBetween(2, 8)
-		}
-	}},
-	{"the leader is killed", func(l *life) {
-		l.kill(l.holder)
-		l.passBetween(1, 20)
-		l.start()
-	}},
-	{"all pods are killed", func(l *life) {
-		l.forEachPod(l.kill)
-		l.passBetween(10, 120)
-		l.start()
-	}},
-	{"a standby is killed", func(l *life) {
-		standby := l.start()
-		l.passBetween(10, 40)
-		l.kill(standby)
-		if l.passBetween(1, 60); l.random.IntN(2) == 0 {
-			l.start()
-		}
-	}},
-	{"a crash loop before the confirmation", func(l *life) {
-		l.forEachPod(l.kill)
-		for range 3 + l.random.IntN(3) {
-			p := l.start()
-			p.cannotStart = true
-			l.passBetween(15, 25)
-			l.kill(p)
-		}
-		l.start()
-	}},
-	{"the leader gives up and never contends again", func(l *life) {
-		l.scaleToOne()
-		stuck := l.holder
-		stuck.hasGivenUp = true
-		l.release()
-		l.passBetween(20, 120)
-		l.start()
-		l.pass(interval)
-		l.stop(stuck)
-	}},
-	{"scaling up", func(l *life) { l.start(); l.start() }},
-	{"scaling down", (*life).scaleToOne},
-	{"scaling to zero", func(l *life) { l.retire("scaled to zero") }},
-	{"an uninstall", func(l *life) { l.retire("uninstalled") }},
-	{"the job ends", func(l *life) { l.retire("finished") }},
-	{"an uninstall without a goodbye", func(l *life) {
-		l.end, l.isEndUnannounced = "uninstalled", true
-		l.forEachPod(l.kill)
-		l.rest()
-		l.install()
-	}},
-	{"a quiet time", (*life).rest},
-}
-
-func (l *life) install() {
-	l.end, l.isEndUnannounced = "", false
-	for range 1 + l.random.IntN(3) {
-		l.start()
-	}
-	l.settle()
-}
-
-func (l *life) scaleToOne() {
-	l.forEachPod(func(p *pod) {
-		if p != l.holder {
-			l.stop(p)
-		}
-	})
-}
-
-// retire ends the service in order, and installs it again later.
-func (l *life) retire(end string) {
-	l.end = end
-	l.scaleToOne()
-	l.forEachPod(l.stop)
-	l.rest()
-	l.install()
-}
-
-// awaitNotice waits until journald has had the time to notice all that has happened.
-func (l *life) awaitNotice(seconds int) {
-	for l.pass(seconds); l.journald == nil || l.count(l.now()-noticedWithin, l.now(), moment.isAway) > 0; {
-		l.pass(1)
-	}
-}
-
-func (l *life) settle() {
-	l.awaitNotice(noticedWithin)
-	l.awaitLeader()
-}
-
-// rest waits for the time after which the manual promises that no finding is left.
-func (l *life) rest() {
-	if l.awaitNotice(noticedWithin); l.isEndUnannounced {
-		l.must("forget", l.subject())
-		l.isEndUnannounced, l.lacksReports = false, false
-	} else {
-		l.pass(10 * staleAfter)
-	}
-	l.awaitNotice(3 * interval)
-	l.judgeTheCalm()
 }
