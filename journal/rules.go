@@ -216,6 +216,8 @@ func (d *Watch) validate(c *checker) {
 		c.text("cause.reason", cause.Reason, 0)
 		c.text("cause.incident", cause.Incident, 0)
 	}
+	c.optionalName("use", d.Use)
+	c.text("obstacle", d.Obstacle, 0)
 	if w := d.Workload; w != nil {
 		c.text("workload.name", w.Name, 0)
 		c.text("workload.pod", w.Pod, 0)

@@ -103,8 +103,8 @@ type Revoke struct {
 	unknownMembers
 }
 
-// The ways in which an election can lose its leader. Only the first two raise
-// the alert NoLeader.
+// The ways in which an election can lose its leader. Up to version 8 of the rules,
+// only the first two raise the alert NoLeader.
 const (
 	EndLapsed     = "lapsed"     // a successor is needed; the same as no value
 	EndUnmeasured = "unmeasured" // the same, and the holder may have stopped earlier
@@ -112,6 +112,13 @@ const (
 	EndFinished   = "finished"   // it took the lock along, so the election may be over
 	EndAbandoned  = "abandoned"  // the lock had lapsed long before it was first seen
 	EndDeleted    = "deleted"    // the election is over
+)
+
+// The uses of an observed lock.
+const (
+	UseMutex    = "mutex"    // it counts as a mutex, unless it is known to be an election
+	UseElection = "election" // its present holder has stayed too long for a mutex
+	UseExcluded = "excluded" // the observer leaves it out from now on, which ends its election
 )
 
 // EndFailed is the end of a term whose holder has reported a failure. Only the view
@@ -261,6 +268,11 @@ type Watch struct {
 	Cause *TermCause `json:"cause,omitzero"`
 	// Workload makes the record a note on what runs the component's leaders.
 	Workload *Workload `json:"workload,omitzero"`
+
+	// Use makes the record an observer's note on what a lock serves for, see [UseMutex].
+	Use string `json:"use,omitzero"`
+	// Obstacle makes it a note on why nobody leads, as far as the store shows that.
+	Obstacle string `json:"obstacle,omitzero"`
 	unknownMembers
 	entryUnknown unknownMembers // unknown members inside Entry
 }

@@ -30,6 +30,8 @@ type Vacancy struct {
 	// StoppedBy is set if only the old leader's last renewal is known. It may
 	// have worked until this time.
 	StoppedBy time.Time `json:"stoppedBy,omitzero"`
+	// Obstacle is the last reason that an observer has seen for the lack of a successor.
+	Obstacle string `json:"obstacle,omitzero"`
 
 	// The other fields are only set up to version 8 of the rules.
 
@@ -384,6 +386,7 @@ func (g *Group) isRetired(c *Component) bool {
 
 func (f *recordApplier) endElection() {
 	c := f.component
+	c.forgetLockUse()
 	if c.need().IsEndInferred {
 		c.Handover.Need.IsEndInferred = false
 	}

@@ -30,6 +30,7 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 		f.applyCause(d.Cause)
 	}
 	f.applyWorkload(d.Workload)
+	f.applyLockNote(d)
 	switch kind := f.kindUnderItsRules(d); {
 	case d.Absence != nil && f.role == journal.RoleProjector && f.group.has(feature.Availability):
 		f.applyAbsence(d.Absence)

@@ -54,6 +54,8 @@ func (d *decider) whyNobodyLeads() string {
 		return d.nextSteps()
 	case c.Term != nil && !c.Term.Confirmed:
 		cause = c.Term.Candidate + " has won, but has not confirmed"
+	case c.vacancy().Obstacle != "":
+		cause = "when last seen, " + truncate(c.vacancy().Obstacle)
 	case w.IsWanted:
 		cause = truncate(w.Name) + " still asks for a pod"
 	case c.Term != nil:

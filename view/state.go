@@ -224,6 +224,8 @@ type Handover struct {
 	Causes []CauseNote `json:"causes,omitempty"`
 	// Workload is set once an observer has found what runs the leaders.
 	Workload *Workload `json:"workload,omitzero"`
+	// LockUse is set if an observed lock may be a mutex.
+	LockUse *lockUse `json:"lockUse,omitzero"`
 	// Failures has the terms that have failed in a row.
 	Failures *failureSeries `json:"failures,omitzero"`
 	// Need has the evidence for rule Wanted, and Illness the time under unhealthy leaders.

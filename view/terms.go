@@ -488,6 +488,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		f.noteVacancy(d)
 		f.noteIntention(d)
 		f.noteLockEnd(d.End)
+		f.noteMutexEnd(d)
 	} else if ended.Before(f.view.time) {
 		c.LeaderlessSince = ended
 	}

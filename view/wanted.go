@@ -33,7 +33,7 @@ func (g *Group) demand(c *Component, isAlive func(*Candidate) bool) demand {
 		return ended
 	case slices.ContainsFunc(c.candidates, waits):
 		return wanted
-	case c.IsJob(), n.IsFinished:
+	case c.IsJob(), c.isMutex(), n.IsFinished:
 		return idle
 	case g.Policy.Optional != "" && g.Policy.Optional.Covers(c.Name):
 		return optional
@@ -49,7 +49,7 @@ func (g *Group) demand(c *Component, isAlive func(*Candidate) bool) demand {
 
 // contends reports whether a candidate promises signs of life, and is neither a job's nor a mutex's.
 func (g *Group) contends(c *Component, k *Candidate) bool {
-	isOfMutex := c.need().IsFinished && (c.FromObserver() || c.need().FinishedBy == k.Name)
+	isOfMutex := c.isMutex() || c.need().IsFinished && (c.FromObserver() || c.need().FinishedBy == k.Name)
 	return k.Tick == nil && !isOfMutex && (g.Policy.Election == policy.Managed || k.SendsHeartbeats || k.reportsHealth())
 }
 

@@ -28,6 +28,7 @@ func hideSecrets(data journal.Data) {
 		hideIn(&d.Reason, redact.Tokens)
 	case *journal.Watch:
 		hideIn(&d.Reason, redact.Tokens)
+		hideIn(&d.Obstacle, redact.Tokens)
 		if d.Cause != nil {
 			hideIn(&d.Cause.Reason, redact.Tokens)
 		}

@@ -136,6 +136,10 @@ func observation(d *journal.Watch, holder string) string {
 		return "a leader is wanted" + Because(d.Workload.Reason)
 	case d.Workload != nil:
 		return "no leader is wanted" + Because(d.Workload.Reason)
+	case d.Use != "":
+		return lockUse(d.Use)
+	case d.Obstacle != "":
+		return d.Obstacle
 	case watchkind.Of(d).IsVacancy():
 		return "nobody led from " + Time(d.Since)
 	case !d.Until.IsZero():
@@ -153,6 +157,16 @@ func takeover(d *journal.Takeover) string {
 		return fmt.Sprintf("%s finished the upgrade, and %s began version %d of the rules", d.FinishedBy, d.Instance, d.Rules)
 	}
 	return d.Instance + " became the active instance of journald"
+}
+
+func lockUse(use string) string {
+	switch use {
+	case journal.UseMutex:
+		return "the lock counts as a mutex until it has been held for a minute"
+	case journal.UseElection:
+		return "the lock has been held for a minute, so it is an election"
+	}
+	return "the lock is " + use
 }
 
 func absence(a *journal.Absence) string {

@@ -1,0 +1,83 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// The same kind of lock serves for elections and as a mutex, and neither its value nor the
+// way in which it is lost tells which. Only the time for which it is held does (rule Mutex).
+const longestMutex = time.Minute
+
+// lockUse is what is known of such a lock. Other elections have none.
+type lockUse struct {
+	IsElection bool `json:"election,omitzero"`
+	// Epoch is the term that has made it one, or 0 if that was over before the first note.
+	Epoch uint64 `json:"epoch,omitzero"`
+}
+
+// isMutex leaves out a lock whose service reports, since that says itself when it has finished.
+func (c *Component) isMutex() bool {
+	u := c.handoverState().LockUse
+	return u != nil && !u.IsElection && c.FromObserver() && c.observedLock() == nil
+}
+
+// DueLockUse returns the [journal.Watch.Use] that an observer should note for a lock that may be a mutex, or "".
+// It has seen the holder of the open term at heldAt. Unobserved time does not count, since nobody can
+// release a lock while its store is down.
+func (g *Group) DueLockUse(c *Component, heldAt time.Time) string {
+	switch u := c.handoverState().LockUse; {
+	case u == nil:
+		return journal.UseMutex
+	case u.IsElection, c.Term == nil, c.HasEnded():
+	case g.ObservedDuration(c, Period{Since: c.Term.Since, Until: heldAt}) >= longestMutex:
+		return journal.UseElection
+	}
+	return ""
+}
+
+// applyLockNote handles what an observer says of a lock beside its holders.
+func (f *recordApplier) applyLockNote(d *journal.Watch) {
+	g, c := f.group, f.component
+	if c == nil || f.createdComponent || f.role != journal.RoleObserver || !g.has(feature.PlainObservers) {
+		return
+	}
+	switch h := c.handoverState(); {
+	case d.Use == journal.UseMutex && h.LockUse == nil:
+		wasLong := func(s Session) bool { return s.hadTerm() && g.ObservedDuration(c, s.Period()) >= longestMutex }
+		c.mutableHandover().LockUse = &lockUse{IsElection: slices.ContainsFunc(c.Sessions, wasLong)}
+	case d.Use == journal.UseElection && !c.HasEnded():
+		c.mutableHandover().LockUse = &lockUse{IsElection: true, Epoch: c.Epoch}
+	case d.Use == journal.UseExcluded && c.Term == nil:
+		f.endElection()
+	case d.Obstacle != "" && h.Vacancy != nil:
+		h.Vacancy.Obstacle = d.Obstacle
+	}
+}
+
+// noteMutexEnd is called when the open term is revoked.
+func (f *recordApplier) noteMutexEnd(d *journal.Revoke) {
+	c, u := f.component, f.component.handoverState().LockUse
+	if u != nil && u.Epoch == c.Epoch && d.Lease != nil && d.Lease.Renewed.Sub(c.Term.Since) < longestMutex &&
+		!f.group.wasBlindSince(c, c.Term.Since) {
+		c.forgetLockUse() // only the lease of a dead holder has lasted that long
+	}
+	if !c.isMutex() {
+		return
+	}
+	c.changeNeed(c.LeaderlessSince).IsFinished = true
+	c.Terms = keepNewest(c.Terms, 1) // a term for each use is no flapping
+	if f.group.Policy.OnRevoke == policy.Clear {
+		f.endElection() // no address is left for a later withdrawal
+	}
+}
+
+func (c *Component) forgetLockUse() {
+	if c.handoverState().LockUse != nil {
+		c.Handover.LockUse = &lockUse{}
+	}
+}
