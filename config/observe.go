@@ -39,6 +39,8 @@ type ObserveStore struct {
 	TLS         TLS    `json:"tls"`
 	Prefix      string `json:"prefix"`
 	Group       string `json:"group"` // of the elections; default: the name of the store
+
+	Exclude []string `json:"exclude"` // patterns of paths below Prefix
 }
 
 // ObserveZooKeeper selects the elections below a path. The servers are taken
@@ -59,6 +61,7 @@ type ObservePatroni struct {
 	TLS         TLS      `json:"tls"`
 	Namespace   string   `json:"namespace"` // prefix of Patroni's keys
 	Group       string   `json:"group"`     // of all clusters; default: a group for each cluster
+	Exclude     []string `json:"exclude"`   // patterns of clusters
 }
 
 // systems returns the names of all systems that can be observed. Every field of

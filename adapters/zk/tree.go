@@ -15,7 +15,7 @@ import (
 
 // WatchTree reports all nodes below root, and then their changes. Changes of a
 // node in quick succession may be merged. Nodes that the client may not read
-// are skipped.
+// are reported as such, and tried again.
 //
 // So that the caller can tell a quiet tree from a dead connection, report is
 // also called once in each interval, after a round trip to the server.
@@ -78,8 +78,9 @@ type treeWatch struct {
 }
 
 type treeNode struct {
-	data     *nodeWatch
-	children *nodeWatch // nil for an ephemeral node, which has no children
+	data      *nodeWatch
+	children  *nodeWatch // nil for an ephemeral node, which has no children
+	refusedAt time.Time  // of the last read, if that was not allowed
 }
 
 // syncWithLeader makes a round trip to the ensemble's leader. The server sends
@@ -142,24 +143,34 @@ func (w *treeWatch) readChangedNodes(ctx context.Context) (map[string]*znode.Nod
 	return changed, nil
 }
 
+// retryRefusedAfter is needed because a change of an ACL fires no watch.
+const retryRefusedAfter = 5 * time.Second
+
 // readNode rereads the data and the children of a node if their watches have
 // fired, and reports whether either had.
 func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, err error) {
+	wasRefused := !n.refusedAt.IsZero()
+	if wasRefused && time.Since(n.refusedAt) < retryRefusedAfter {
+		return false, nil
+	}
+	n.refusedAt = time.Time{}
 	for _, watch := range []*nodeWatch{n.data, n.children} {
 		if watch == nil || !w.client.armWatch(watch) {
 			continue
 		}
 		wasStale = true
 		err := watch.read(ctx, w.session)
-		if errors.Is(err, gozk.ErrNoAuth) {
-			w.client.opts.Logger.Warn("a znode is not observed, because journald may not read it",
-				"path", watch.path)
+		if err == nil {
 			continue
 		}
-		if err != nil {
-			w.client.disarmWatch(watch)
+		w.client.disarmWatch(watch)
+		if !errors.Is(err, gozk.ErrNoAuth) {
 			return false, err
 		}
+		if n.refusedAt = time.Now(); !wasRefused {
+			w.client.opts.Logger.Warn("a znode is not observed, because journald may not read it", "path", watch.path)
+		}
+		return !wasRefused, nil
 	}
 	return wasStale, nil
 }
@@ -168,6 +179,10 @@ func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, e
 // its children.
 func (w *treeWatch) collectNodeChange(name string, n *treeNode, changed map[string]*znode.Node) {
 	relativePath := strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
+	if !n.refusedAt.IsZero() {
+		changed[relativePath] = &znode.Node{IsUnreadable: true}
+		return
+	}
 	if n.data.node == nil {
 		if name != w.root { // the root may be created again
 			w.removeNode(name)

@@ -15,6 +15,7 @@ func TestSettingsOfObservedStores(t *testing.T) {
 		"consul: {servers: ['ftp://a']}":               "observe.consul: server \"ftp://a\" of Consul: not a URL",
 		"zookeeper: {path: druid}":                     `observe.zookeeper: path "druid" does not begin with /`,
 		"zookeeper: {path: /a, exclude: [/a/b]}":       `exclude: "/a/b" is no pattern of a path below /a`,
+		"consul: {exclude: ['[']}":                     `observe.consul: exclude: "[" is no pattern`,
 		"patroni: {store: zk}":                         `observe.patroni: store "zk" is none of etcd, consul, zookeeper`,
 	} {
 		name := filepath.Join(t.TempDir(), "journald.yaml")

@@ -1,10 +1,13 @@
 package backends
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
+	"path"
+	"strings"
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
@@ -16,12 +19,21 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
+func checkExclude(patterns []string, root string) error {
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); err != nil || strings.Trim(pattern, "/") != pattern {
+			return fmt.Errorf("exclude: %q is no pattern of a path below %s, such as locks or test-*/leader", pattern, cmp.Or(root, "/"))
+		}
+	}
+	return nil
+}
+
 func checkObservedEtcd(o *config.Observe) error {
 	if o.Etcd.Prefix == "" {
 		return errors.New("prefix is missing: the elections are the keys with a lease below it")
 	}
 	_, err := etcd.NewStore(etcdOptions(&o.Etcd), o.Etcd.Prefix)
-	return err
+	return cmp.Or(err, checkExclude(o.Etcd.Exclude, o.Etcd.Prefix))
 }
 
 func observeEtcd(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
@@ -30,12 +42,17 @@ func observeEtcd(c *config.Config, logger *slog.Logger) (projector.Observer, err
 	if err != nil {
 		return nil, err
 	}
-	return etcd.NewSource(options, o.Prefix, o.Group, logger)
+	source, err := etcd.NewSource(options, o.Prefix, o.Group, logger)
+	if err != nil {
+		return nil, err
+	}
+	source.Exclude = o.Exclude
+	return source, nil
 }
 
 func checkObservedConsul(o *config.Observe) error {
 	_, err := consul.NewStore(consulOptions(&o.Consul), o.Consul.Prefix)
-	return err
+	return cmp.Or(err, checkExclude(o.Consul.Exclude, o.Consul.Prefix))
 }
 
 func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
@@ -44,7 +61,12 @@ func observeConsul(c *config.Config, logger *slog.Logger) (projector.Observer, e
 	if err != nil {
 		return nil, err
 	}
-	return consul.NewSource(options, o.Prefix, o.Group, logger)
+	source, err := consul.NewSource(options, o.Prefix, o.Group, logger)
+	if err != nil {
+		return nil, err
+	}
+	source.Exclude = o.Exclude
+	return source, nil
 }
 
 // patroniStoreSettings returns the connection settings of Patroni's store.
@@ -64,7 +86,7 @@ func checkObservedPatroni(o *config.Observe) (err error) {
 	default:
 		err = fmt.Errorf("store %q is none of etcd, consul, zookeeper", p.Store)
 	}
-	return err
+	return cmp.Or(err, checkExclude(p.Exclude, p.Namespace))
 }
 
 func observePatroni(c *config.Config, logger *slog.Logger) (projector.Observer, error) {
@@ -73,7 +95,9 @@ func observePatroni(c *config.Config, logger *slog.Logger) (projector.Observer, 
 		return nil, err
 	}
 	p := &c.Observe.Patroni
-	return patroni.NewSource(store, p.Store+" "+p.Namespace, p.Group, logger), nil
+	source := patroni.NewSource(store, p.Store+" "+p.Namespace, p.Group, logger)
+	source.Exclude = p.Exclude
+	return source, nil
 }
 
 // patroniStore returns the store in which Patroni keeps its leader key. Patroni

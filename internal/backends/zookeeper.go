@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"path"
 	"strings"
 	"time"
 
@@ -43,12 +42,7 @@ func checkObservedZooKeeper(o *config.Observe) error {
 		return fmt.Errorf("path %q does not begin with /: journald finds the elections below it",
 			o.ZooKeeper.Path)
 	}
-	for _, pattern := range o.ZooKeeper.Exclude {
-		if _, err := path.Match(pattern, ""); err != nil || strings.Trim(pattern, "/") != pattern {
-			return fmt.Errorf("exclude: %q is no pattern of a path below %s, such as locks or test-*/leader", pattern, o.ZooKeeper.Path)
-		}
-	}
-	return nil
+	return checkExclude(o.ZooKeeper.Exclude, o.ZooKeeper.Path)
 }
 
 func observeZooKeeper(c *config.Config, logger *slog.Logger) (projector.Observer, error) {

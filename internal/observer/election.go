@@ -64,6 +64,9 @@ type Election struct {
 	// short text.
 	Reason string
 
+	// Obstacle tells why nobody has followed, if the store shows that.
+	Obstacle string
+
 	// End tells how the previous leader has lost the lock, see
 	// [journal.EndLapsed]. Renewed is its last renewal, if its lease expired.
 	End     string
@@ -86,7 +89,7 @@ type Election struct {
 	// An open term continues if its session begins with this text.
 	SameOwner string
 
-	// State is the system's own word on its members, or nil.
+	// State is the system's own word on its members, or nil. With it, the leader's address may change during the term.
 	State *MemberState
 }
 

@@ -167,7 +167,7 @@ func (r *Recorder) appendVacancy(ctx context.Context, key Key, since time.Time, 
 // recordState records the system's own word on its members, if it has changed.
 func (r *Recorder) recordState(ctx context.Context, e *Election) error {
 	last, err := r.loadElectionState(ctx, e.Key)
-	if err != nil || e.Replayed || *e.State == *cmp.Or(last.state, &MemberState{}) {
+	if err != nil || *e.State == *cmp.Or(last.state, &MemberState{}) {
 		return err
 	}
 	ready := &journal.Ready{Session: last.session, Ready: e.State.Leader == "", Reason: e.State.Leader, UnfitStandbys: e.State.Standbys}

@@ -10,8 +10,8 @@ import (
 )
 
 // RecordedElections returns the elections of this source that are still active
-// in the journal: they have an open term, or their last leader was not
-// withdrawn.
+// in the journal: they have an open term, their last leader was not
+// withdrawn, or they have not ended.
 func (r *Recorder) RecordedElections(ctx context.Context) (keys []Key, err error) {
 	for _, key := range r.activeElections() {
 		last, err := r.loadElectionState(ctx, key)
@@ -150,4 +150,36 @@ func (r *Recorder) lastObservationTime(
 		end = lastChange
 	}
 	return end, err
+}
+
+// Past is what the journal has of an election, for a source whose store shows only the present.
+type Past struct {
+	Holder     string // of the open term, or ""
+	WasLed     bool
+	HasEnded   bool
+	UnfitSince time.Time // zero unless that term has a warning about its standbys
+}
+
+// Past returns what the journal has of an election.
+func (r *Recorder) Past(ctx context.Context, key Key) (p Past, err error) {
+	last, err := r.loadElectionState(ctx, key)
+	if err != nil {
+		return p, err
+	}
+	if p.WasLed = last.epoch != 0; last.session != "" {
+		p.Holder = last.candidate
+	}
+	r.readComponent(key, func(c *view.Component) {
+		p.HasEnded = c.HasEnded()
+		if c.Term != nil && c.Term.UnfitStandbys() != "" {
+			p.UnfitSince = c.Term.Notes.UnfitSince
+		}
+	})
+	return p, nil
+}
+
+// IsListed reports whether the journal has an election that has not ended. It may be called at any time.
+func (r *Recorder) IsListed(key Key) (is bool) {
+	r.readComponent(key, func(c *view.Component) { is = !c.HasEnded() })
+	return is
 }

@@ -62,6 +62,7 @@ type electionState struct {
 	fromImportedLog   bool         // the term comes from a log, and no observer has continued it
 	advertisedSession string       // session that clients are given; it outlives its term
 	state             *MemberState // as last recorded in the open term
+	obstacle          string       // as last recorded in the vacancy
 	isService         bool         // a service has reported the newest term
 	isVacancyRecorded bool         // the journal knows of the election, although it has no term
 	endedSession      string       // session that the last recorded change replaced, if any
@@ -109,10 +110,15 @@ func (r *Recorder) Record(ctx context.Context, e Election) error {
 	case e.Leader == nil && !e.Replayed:
 		err = r.recordMissedVacancy(ctx, &e, last)
 	}
-	if err != nil || e.State == nil || e.Leader == nil {
+	switch {
+	case err != nil, e.Replayed:
 		return err
+	case e.Leader == nil:
+		return r.recordObstacle(ctx, &e)
+	case e.State != nil:
+		return errors.Join(r.recordState(ctx, &e), r.recordAddress(ctx, &e))
 	}
-	return r.recordState(ctx, &e)
+	return nil
 }
 
 // continuesTerm reports whether a holder's session belongs to the open term, although
@@ -311,7 +317,10 @@ func (r *Recorder) isChangeRecorded(e *Election, last *electionState) bool {
 // Remove records that an election was deleted at the given time, or now if that
 // is zero. Its last leader is withdrawn, so that nobody waits for the next one.
 func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
-	const reason = "the election was deleted"
+	return r.remove(ctx, key, at, "the election was deleted")
+}
+
+func (r *Recorder) remove(ctx context.Context, key Key, at time.Time, reason string) error {
 	r.dropForgotten()
 	if err := r.Record(ctx, Election{Key: key, Since: at, Reason: reason, End: journal.EndDeleted}); err != nil {
 		return err
@@ -324,6 +333,8 @@ func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 
 	at = cmp.Or(at, time.Now())
 	switch {
+	case r.isClearedByPolicy(key):
+		err = r.appendVacancy(ctx, key, at, journal.EndDeleted)
 	case last.advertisedSession != "":
 		_, err = r.appendEvents(ctx, key, at, &journal.Withdraw{Session: last.advertisedSession, Reason: reason})
 	case last.epoch == 0 && (last.isVacancyRecorded || r.IsUnknown(key)):
@@ -335,6 +346,20 @@ func (r *Recorder) Remove(ctx context.Context, key Key, at time.Time) error {
 	last.advertisedSession, last.isVacancyRecorded = "", false
 	r.setUnknown(key, unknownLeader{})
 	return nil
+}
+
+// isClearedByPolicy reports whether an election goes on without an address, so that a withdrawal would be stale.
+func (r *Recorder) isClearedByPolicy(key Key) (is bool) {
+	r.journal.Read(func(v *view.View) {
+		if c := v.Component(key.Group, key.Component); c != nil && isStillObserved(v, c) {
+			is = v.Group(key.Group).Policy.OnRevoke == policy.Clear && (c.Term != nil || c.Leader() == nil)
+		}
+	})
+	return is
+}
+
+func isStillObserved(v *view.View, c *view.Component) bool {
+	return feature.PlainObservers.In(v.Rules()) && c.FromObserver() && !c.HasEnded()
 }
 
 // Prune removes the elections that the journal has from this source, except
@@ -355,7 +380,7 @@ func (r *Recorder) Prune(ctx context.Context, existing map[Key]bool) error {
 	return nil
 }
 
-// activeElections returns the components that have an open term or still
+// activeElections returns the components that are observed, have an open term or still
 // advertise their last leader, except those for which journald itself elects.
 func (r *Recorder) activeElections() []Key {
 	var keys []Key
@@ -365,7 +390,7 @@ func (r *Recorder) activeElections() []Key {
 				continue
 			}
 			for _, c := range g.Components {
-				if c.Term != nil || c.Leader() != nil || r.hasOnlyNoted(c) {
+				if c.Term != nil || c.Leader() != nil || r.hasOnlyNoted(c) || isStillObserved(v, c) {
 					keys = append(keys, Key{Group: g.Name, Component: c.Name})
 				}
 			}

@@ -37,9 +37,10 @@ func TestSessionReturns(t *testing.T) {
 	require.Equal(t, []string{"grant a", "grant b", "grant c", "revoke a", "grant a"}, j.Terms())
 }
 
-func TestKindsOfLocks(t *testing.T) {
+func TestKindsOfLocksUnderOlderRules(t *testing.T) {
 	t.Parallel()
 	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
+	j.UseRules(8)
 	a := s.session("release")
 	s.put("kv/apps/pool/"+a+"?flags=16210313421097356768&acquire="+a, "") // as api.Semaphore does
 	j.Run(source(t, s.Addr()))
@@ -51,10 +52,12 @@ func TestKindsOfLocks(t *testing.T) {
 	j.AwaitState("consul", "mutex", "ended")
 
 	// As `consul lock` does for a job with a name.
-	s.acquire("apps/job", a, "runner")
+	job := s.session("release")
+	s.acquire("apps/job", job, "runner")
 	j.AwaitState("consul", "job", "runner leads")
-	s.put("kv/apps/job?release="+a, "runner")
+	s.put("kv/apps/job?release="+job, "runner")
 	s.Send(http.MethodDelete, "/v1/kv/apps/job", "")
+	s.put("session/destroy/"+job, "")
 	j.AwaitState("consul", "job", "ended")
 
 	s.acquire("apps/leader", a, "a")

@@ -37,7 +37,7 @@ func (layout) Election(name string, k *keys.Key) string {
 }
 
 // State implements [keys.Layout].
-func (layout) State(all map[string]*keys.Key) keys.State {
+func (layout) State(all map[string]*keys.Key, _ *keys.Past) keys.State {
 	if holder := keys.Oldest(all); holder != nil {
 		return keys.Led(holder)
 	}

@@ -1,16 +1,14 @@
 package consul
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strconv"
+	"hash/fnv"
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer/httpstore"
@@ -24,15 +22,35 @@ type Options struct {
 	TLS     *tls.Config   // if nil, the system's CAs are trusted
 }
 
-// Store reports the keys below a prefix. It implements [keys.Store].
-type Store struct {
-	client *httpstore.Client
-	token  func() string // may be nil
-	prefix string
+const (
+	pollEvery = keys.ReportInterval / 2
 
-	// These are kept from one report to the next.
-	locks    map[string]*keys.Key // by Consul's name of the key
-	sessions map[string]session   // of the held ones
+	// checkRightsEvery is the time after which the keys are read anyway, since a change of rights moves no index.
+	checkRightsEvery = 5 * time.Second
+
+	// probeKey is a key that should not exist.
+	probeKey = ".journald-probe"
+)
+
+// Store reports the keys of the elections below a prefix. It implements [keys.Store] and [keys.SelectiveStore].
+//
+// Consul answers a watch of a prefix with all its values, and a watch for each lock would exceed
+// its limit of connections. So rare lists only find the locks, and their states come from polls.
+type Store struct {
+	client    client
+	lister    lister
+	prefix    string
+	selection keys.Selection
+
+	followed  map[string]*followedKey // by Consul's name
+	sessions  map[string]session      // of the held ones
+	hasListed bool
+	isEmpty   bool // by the last list
+	listIndex uint64
+
+	// These describe the last read of the followed keys.
+	readIndex, fingerprint uint64
+	checkedAt              time.Time // with their rights
 
 	resumedAt time.Time // of the watch's first answer, unless it is the very first watch
 }
@@ -40,209 +58,168 @@ type Store struct {
 // NewStore returns the store of the keys below a prefix. If the prefix is
 // empty, it has all keys.
 func NewStore(opts Options, prefix string) (*Store, error) {
-	client, err := httpstore.New("Consul", opts.Servers, opts.TLS)
+	prompt, err := httpstore.New("Consul", opts.Servers, opts.TLS, httpstore.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	patient, err := httpstore.New("Consul", opts.Servers, opts.TLS, listTimeout)
 	if err != nil {
 		return nil, err
 	}
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
 	}
-	return &Store{client: client, token: opts.Token, prefix: prefix}, nil
+	return &Store{client: client{prompt, opts.Token}, lister: lister{client: client{patient, opts.Token}, prefix: prefix}, prefix: prefix}, nil
 }
 
-// keyValue is a key in Consul's JSON.
-type keyValue struct {
-	Key         string
-	Value       []byte
-	Session     string
-	Flags       uint64
-	CreateIndex uint64
-	ModifyIndex uint64
-	LockIndex   uint64 // number of acquisitions since the creation
+// Select implements [keys.SelectiveStore].
+func (s *Store) Select(selection keys.Selection) {
+	s.selection, s.followed, s.hasListed = selection, map[string]*followedKey{}, false
+	s.lister = lister{client: s.lister.client, prefix: s.prefix}
+	for _, election := range selection.Inherited {
+		s.follow(s.prefix + election)
+	}
 }
 
-// Watch implements [keys.Store] with blocking queries: Consul holds a request
-// until the keys have changed since the given index, or the wait time is over.
-// It then returns all keys. Consul keeps no history, so a watch can't resume at
-// an earlier revision.
+// Watch implements [keys.Store]. Consul keeps no history, so a watch can't resume at an earlier revision.
 func (s *Store) Watch(ctx context.Context, since string, report func(*keys.Report) error) error {
-	index := ""
-	for {
-		query := url.Values{
-			"recurse": {""},
-			"index":   {index},
-			"wait":    {keys.ReportInterval.String()},
-		}
-		// A server that has just started replays its log, and meanwhile answers other reads with past states.
-		query.Set("consistent", "")
-		var all []keyValue
-		next, err := s.get(ctx, "kv/"+s.prefix, query, &all)
-		if err != nil {
-			return fmt.Errorf("list the keys: %w", err)
-		}
-		if since != "" && index == "" {
-			s.resumedAt = time.Now()
-		}
+	if err := s.connect(ctx); err != nil {
+		return err
+	}
+	if since != "" {
+		s.resumedAt = time.Now()
+	}
 
-		// If the index is unchanged, the empty report serves as a heartbeat.
-		r := &keys.Report{Revision: next, Changed: map[string]*keys.Key{}}
-		if next != index {
-			if err := s.fill(ctx, r, all, index != ""); err != nil {
-				return err
-			}
+	var background sync.WaitGroup
+	defer background.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	lists := make(chan listing)
+	background.Go(func() { s.lister.run(ctx, lists) })
+
+	for isLive := false; ; isLive = true {
+		r, err := s.poll(ctx, isLive)
+		if err != nil {
+			return fmt.Errorf("read the locks: %w", err)
 		}
+		r.Revision = fmt.Sprintf("%d-%x", s.listIndex, s.fingerprint)
 		if err := report(r); err != nil {
 			return err
 		}
-		index = next
-	}
-}
-
-// semaphoreFlags marks the keys of a semaphore, as in Consul's package api. Each
-// contender holds one, so they name no leader.
-const semaphoreFlags = 0xe0f69a2baa414de0
-
-// session is a session in Consul's JSON. It is zero if it is gone, or may not be read.
-type session struct{ Node, Behavior, TTL string }
-
-// fill makes a complete report of all keys. isLive tells that the previous
-// report was the last state before it.
-func (s *Store) fill(ctx context.Context, r *keys.Report, all []keyValue, isLive bool) error {
-	r.Complete, r.Losses = true, map[string]keys.Loss{}
-	locks, sessions, byName := map[string]*keys.Key{}, map[string]session{}, map[string]*keyValue{}
-	for i := range all {
-		if k := &all[i]; k.Flags != semaphoreFlags {
-			key := s.key(ctx, k, sessions)
-			r.Changed[strings.TrimPrefix(k.Key, s.prefix)], byName[k.Key] = key, k
-			if key.Acquired != 0 {
-				locks[k.Key] = key
-			}
-		}
-	}
-
-	for name, was := range s.locks {
-		k := byName[name]
-		if k == nil {
-			if err := s.checkRight(ctx, name); err != nil {
-				return err
-			}
-		}
-		if isLive && was.Owner != "" && (k == nil || k.Session != was.Owner) {
-			r.Losses[was.Owner] = s.loss(ctx, was.Owner, k, r.Revision)
-		}
-		if k == nil && (was.Owner == "" || r.Losses[was.Owner].IsOrderly) {
-			r.Removed = append(r.Removed, strings.TrimPrefix(name, s.prefix))
-		}
-	}
-	if len(all) == 0 {
-		if err := s.checkRight(ctx, cmp.Or(s.prefix, "any")); err != nil {
+		if err := s.awaitNextPoll(ctx, lists); err != nil {
 			return err
 		}
 	}
-	s.locks, s.sessions = locks, sessions
-	return nil
 }
 
-// checkRight returns an error if a key may not be read. A list just leaves such a
-// key out, as if it did not exist.
-func (s *Store) checkRight(ctx context.Context, name string) error {
-	if _, err := s.get(ctx, "kv/"+name, nil, new([]keyValue)); err != nil {
+// connect makes sure that Consul answers a cheap request before it gets an expensive one, and that the locks were found.
+func (s *Store) connect(ctx context.Context) error {
+	if _, _, err := s.client.key(ctx, s.prefix+probeKey); err != nil && !isForbidden(err) {
 		return fmt.Errorf("read a key: %w", err)
 	}
-	return nil
+	s.lister.client.UseServerOf(s.client.Client)
+	if s.hasListed {
+		return nil
+	}
+	return s.choose(s.lister.list(ctx))
 }
 
-// key converts a Consul key, and adds its session to sessions. A held key without
-// a value gets the name of its session's node.
-func (s *Store) key(ctx context.Context, k *keyValue, sessions map[string]session) *keys.Key {
-	was := s.locks[k.Key]
-	if k.LockIndex == 0 && k.Session == "" && was == nil {
-		return &keys.Key{Value: k.Value} // not a lock
+func (s *Store) awaitNextPoll(ctx context.Context, lists <-chan listing) error {
+	select {
+	case all := <-lists:
+		return s.choose(all)
+	case <-time.After(pollEvery):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
-
-	// LockIndex alone does not identify an acquisition. Patroni deletes its key
-	// and creates it again with the same session, which resets LockIndex.
-	key := &keys.Key{Value: k.Value, Owner: k.Session, Acquired: k.CreateIndex + k.LockIndex}
-	if k.Session == "" {
-		return key
-	}
-	// A plain write resets it too, although the key stays held.
-	key.IsRecounted = k.LockIndex == 0
-	if was != nil && was.Owner == k.Session && key.IsRecounted && key.Acquired < was.Acquired {
-		key.Acquired = was.Acquired
-	}
-	if sessions[k.Session] = s.sessions[k.Session]; sessions[k.Session] == (session{}) {
-		sessions[k.Session], _ = s.session(ctx, k.Session)
-	}
-	key.OwnerName = sessions[k.Session].Node
-	return key
 }
 
-// session returns a session, and the index of the last change of any session.
-func (s *Store) session(ctx context.Context, id string) (_ session, index string) {
-	var found []session
-	index, err := s.get(ctx, "session/info/"+id, nil, &found)
-	if err != nil || len(found) == 0 {
-		return session{}, index // the token may not have the right
+// poll returns all followed keys, or a heartbeat if none has changed. isLive tells that the
+// previous poll was a moment ago.
+func (s *Store) poll(ctx context.Context, isLive bool) (*keys.Report, error) {
+	probe, index, refusal := s.client.key(ctx, s.prefix+probeKey)
+	if refusal != nil && !isForbidden(refusal) { // the token may cover only a part of the prefix
+		return nil, refusal
 	}
-	return found[0], index
-}
+	checksRights := !isLive || time.Since(s.checkedAt) > checkRightsEvery
+	if probe == nil && index != 0 && index == s.readIndex && !checksRights {
+		return &keys.Report{}, nil
+	}
 
-// loss tells how a session has lost a key, which is nil if it was deleted.
-//
-// Consul releases or deletes the keys of a session in the same step in which it
-// invalidates it, twice its TTL after the last renewal. A client that lets go
-// does these in two steps. After a restart of Consul, sessions that nobody renews
-// expire together, which looks the same.
-func (s *Store) loss(ctx context.Context, id string, k *keyValue, index string) keys.Loss {
-	was := s.sessions[id]
-	now, sessionsIndex := s.session(ctx, id)
-	if k != nil {
-		index = strconv.FormatUint(k.ModifyIndex, 10)
-	}
-	ttl, _ := time.ParseDuration(was.TTL)
-	switch {
-	case was == (session{}) || sessionsIndex == "":
-	case now != (session{}), k == nil && was.Behavior != "delete":
-		return keys.Loss{IsOrderly: true}
-	case k != nil && k.Session != "": // the next holder has come in between
-	case sessionsIndex != index && time.Since(s.resumedAt) > 2*ttl+keys.ReportInterval:
-		return keys.Loss{IsOrderly: true}
-	case ttl > 0:
-		return keys.Loss{Renewed: time.Now().Add(-2 * ttl)}
-	}
-	return keys.Loss{}
-}
-
-// get decodes the response to a GET request into target, and returns its index.
-// A 404 with an index means that no key matches, and leaves target unchanged.
-func (s *Store) get(
-	ctx context.Context, path string, query url.Values, target any,
-) (index string, err error) {
-	ctx, cancel := s.client.WithTimeout(ctx)
-	defer cancel()
-
-	header := http.Header{}
-	if s.token != nil {
-		header.Set("X-Consul-Token", s.token())
-	}
-	response, err := s.client.Do(ctx, http.MethodGet, "v1/"+path+"?"+query.Encode(), header, http.NoBody)
+	found, err := s.readFollowed(ctx, checksRights)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	defer func() { _ = response.Body.Close() }()
+	fingerprint, unreadable := summarize(found)
+	if refusal != nil && unreadable == len(s.followed) && (unreadable > 0 || s.isEmpty) {
+		s.hasListed = unreadable > 0 // only a list can show what a wider token may read
+		return nil, refusal
+	}
+	if checksRights {
+		s.checkedAt = time.Now()
+	}
+	isUnchanged := isLive && fingerprint == s.fingerprint
+	s.readIndex, s.fingerprint = index, fingerprint
+	if isUnchanged {
+		return &keys.Report{}, nil
+	}
+	return s.apply(ctx, found, isLive), nil
+}
 
-	index = response.Header.Get("X-Consul-Index")
-	switch {
-	case response.StatusCode == http.StatusNotFound && index != "":
-		return index, nil
-	case response.StatusCode != http.StatusOK:
-		status, text := httpstore.ErrorText(response)
-		return "", &httpstore.ResponseError{Status: status, Text: text}
+// summarize returns a hash that changes with each write of a key, and the number of those that may not be read.
+func summarize(found map[string]*keyValue) (fingerprint uint64, unreadable int) {
+	h := fnv.New64a()
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		k := found[name]
+		fmt.Fprintln(h, name, k.ModifyIndex, k.Session)
+		if k.isUnreadable {
+			unreadable++
+		}
 	}
+	return h.Sum64(), unreadable
+}
 
-	if err := json.NewDecoder(response.Body).Decode(target); err != nil {
-		return "", fmt.Errorf("read the response: %w", errors.Join(err, context.Cause(ctx)))
+// apply stores the states of the followed keys, and returns them as a complete report.
+func (s *Store) apply(ctx context.Context, found map[string]*keyValue, isLive bool) *keys.Report {
+	r := &keys.Report{Complete: true, Changed: map[string]*keys.Key{}, Losses: map[string]keys.Loss{}}
+	sessions := map[string]session{}
+	for name, f := range s.followed {
+		k, key := found[name], &keys.Key{}
+		if k != nil {
+			key = f.convert(k)
+			key.OwnerName = s.keepSession(ctx, k.Session, sessions).Node
+			r.Changed[s.relative(name)] = key
+		}
+		if owner := f.holder(); isLive && owner != "" && owner != key.Owner && !key.IsUnreadable {
+			s.noteLoss(ctx, r, owner, name, k)
+		}
+		if k == nil && f.acquired != 0 {
+			guessRemoval(r, s.relative(name), f.holder())
+		}
+		f.last, f.acquired = k, key.Acquired
 	}
-	return index, nil
+	s.sessions = sessions
+	return r
+}
+
+// keepSession adds a session to those that are kept, and reads it unless it is known.
+func (s *Store) keepSession(ctx context.Context, id string, kept map[string]session) session {
+	if _, isKnown := kept[id]; id != "" && !isKnown {
+		if kept[id] = s.sessions[id]; kept[id] == (session{}) {
+			kept[id], _ = s.client.session(ctx, id)
+		}
+	}
+	return kept[id]
+}
+
+// noteLoss reports a release if a session has outlived its hold on a key, which is nil if it was deleted.
+// One that is gone may have expired or been destroyed, and Consul tells neither that nor its last renewal.
+func (s *Store) noteLoss(ctx context.Context, r *keys.Report, id, name string, k *keyValue) {
+	now, sessionsIndex := s.client.session(ctx, id)
+	if now != (session{}) {
+		r.Losses[id] = keys.Loss{IsOrderly: true}
+	} else if s.seemsReleased(ctx, s.sessions[id], name, k, sessionsIndex) {
+		r.Guesses.Orderly = append(r.Guesses.Orderly, id)
+	}
 }

@@ -17,6 +17,7 @@ import (
 // currentKeys returns the keys in the first report of a watch.
 func currentKeys(t *testing.T, s *Store) (all map[string]*keys.Key) {
 	t.Helper()
+	s.Select(keys.Selection{Election: layout{}.Election})
 	err := s.Watch(t.Context(), "", func(r *keys.Report) error {
 		all = r.Changed
 		return io.EOF
@@ -44,7 +45,7 @@ func TestStore(t *testing.T) {
 		for _, name := range []string{"held", "released", "overwritten"} {
 			require.Equal(t, name, layout{}.Election(name, all[name]))
 		}
-		require.Empty(t, layout{}.Election("plain", all["plain"]))
+		require.NotContains(t, all, "plain")
 	})
 
 	t.Run("ended sessions are forgotten", func(t *testing.T) {

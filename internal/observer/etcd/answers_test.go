@@ -4,6 +4,10 @@ package etcd_test
 
 import (
 	"log/slog"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -77,7 +82,11 @@ func TestKindsOfKeys(t *testing.T) {
 	require.NotContains(t, j.Terms(), "revoke 1")
 	j.AwaitFault("etcd", "")
 
-	// An orderly end: the key is deleted while its lease lasts.
+	s.put("/apps/services/web/a:80", `{"Op":0,"Addr":"a:80","Metadata":null}`, "2")
+	j.AwaitSkipped("etcd", "keys that are no known lock in services/web")
+
+	// Older rules need a guess after an orderly end, in which the key is deleted while its lease lasts.
+	j.UseRules(8)
 	for election, test := range map[string]struct{ lease, value, want string }{
 		"mutex": {"3", "", "ended"},
 		"job":   {"4", "runner", "vacant: finished"},
@@ -97,7 +106,7 @@ func TestGapBeginsAtTheLastRenewal(t *testing.T) {
 	j.AwaitEvent("revoke a: expired")
 	require.Equal(t, "vacant: lapsed", j.State("etcd", "cron"))
 	j.Read(func(v *view.View) {
-		require.Greater(t, time.Since(v.Group("etcd").Components["cron"].LeaderlessSince), 2*time.Second)
+		require.Greater(t, time.Since(v.Component("etcd", "cron").LastEndedTerm().Period().Until), 2*time.Second)
 	})
 }
 
@@ -109,6 +118,42 @@ func TestRefusedPassword(t *testing.T) {
 	s.call("auth/enable", nil)
 	j.Run(source(t, "root:wrong@"+s.Addr()))
 	j.AwaitFault("etcd", "its store refuses: etcdserver: authentication failed, invalid user ID or password")
+}
+
+// The second server stands for a restored one, whose log is shorter than the index in journald's token.
+func TestPasswordOutlastsARestore(t *testing.T) {
+	t.Parallel()
+	var current atomic.Pointer[url.URL]
+	front := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(current.Load()) }})
+	t.Cleanup(front.Close)
+	serve := func(holder string, writes int) {
+		s := server{T: t, HTTPServer: testenv.Etcd(t)}
+		for range writes {
+			s.put("/other", "", "0")
+		}
+		s.put("/apps/cron", holder, s.lease())
+		s.call("auth/user/add", map[string]any{"name": "root", "password": "secret"})
+		s.call("auth/user/grant", map[string]any{"user": "root", "role": "root"})
+		s.call("auth/enable", nil)
+		current.Store(&url.URL{Scheme: "http", Host: s.Addr()})
+		front.CloseClientConnections()
+	}
+	j := observertest.New(t)
+	serve("a", 100)
+	j.Run(source(t, "root:secret@"+front.Listener.Addr().String()))
+	j.AwaitState("etcd", "cron", "a leads")
+	serve("b", 0)
+	j.AwaitState("etcd", "cron", "b leads")
+}
+
+func TestRegistrationThatAnOlderVersionHasRecordedEnds(t *testing.T) {
+	t.Parallel()
+	s, j := server{T: t, HTTPServer: testenv.Etcd(t)}, observertest.New(t)
+	s.put("/apps/web/a", `{"Op":0,"Addr":"a:80"}`, s.lease())
+	e := observer.Election{Key: observer.Key{Group: "etcd", Component: "web/a"}, Leader: &journal.LeaderInfo{Candidate: "a", Session: "1"}}
+	require.NoError(t, j.Recorder("etcd").Record(t.Context(), e))
+	j.Run(source(t, s.Addr()))
+	j.AwaitState("etcd", "web/a", "ended")
 }
 
 // See rule UnknownLeader.

@@ -30,7 +30,7 @@ type Options struct {
 // is a POST to /v3/<method>.
 //
 // If a user is configured, the client exchanges the password for a token on
-// first use, and again whenever etcd rejects the token. It is safe for
+// first use, and again after a failure. It is safe for
 // concurrent use.
 type client struct {
 	*httpstore.Client
@@ -41,7 +41,7 @@ type client struct {
 }
 
 func newClient(opts Options) (*client, error) {
-	servers, err := httpstore.New("etcd", opts.Servers, opts.TLS)
+	servers, err := httpstore.New("etcd", opts.Servers, opts.TLS, httpstore.Timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -55,8 +55,9 @@ func newClient(opts Options) (*client, error) {
 
 // Error codes of gRPC.
 const (
-	codeOutOfRange      = 11 // the revision was compacted, or is in the future
-	codeUnauthenticated = 16
+	codePermissionDenied = 7
+	codeOutOfRange       = 11 // the revision was compacted, or is in the future
+	codeUnauthenticated  = 16
 )
 
 // statusError is a gRPC status, as the gateway encodes it.
@@ -116,7 +117,18 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 		}
 		body, err = c.send(ctx, method, token, request)
 	}
+	if err != nil && !hasCode(err, codeOutOfRange) && !hasCode(err, codePermissionDenied) {
+		c.dropToken()
+	}
 	return body, err
+}
+
+// dropToken is for a failure that the token may have caused. A restored etcd does
+// not refuse an old one, but waits until its log has reached the index in it.
+func (c *client) dropToken() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.token = ""
 }
 
 // authenticate returns the cached token, or requests a new one if there is none
@@ -125,7 +137,7 @@ func (c *client) open(ctx context.Context, method string, request any) (io.ReadC
 func (c *client) authenticate(ctx context.Context, refused string) (token string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.credentials == nil || c.token != refused {
+	if c.credentials == nil || (c.token != refused && c.token != "") {
 		return c.token, nil
 	}
 

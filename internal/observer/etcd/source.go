@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"encoding/json"
 	"log/slog"
 	"path"
 	"strings"
@@ -27,7 +28,7 @@ func NewSource(opts Options, prefix, group string, logger *slog.Logger) (*keys.S
 
 // layout finds the elections of concurrency.Election and concurrency.Mutex, in
 // which each candidate has a key that is named after its lease. All other keys
-// with a lease are elections with a single key.
+// with a lease are elections with a single key, except for the registrations of servers.
 //
 //	key                election
 //	scheduler/<lease>  scheduler
@@ -46,6 +47,9 @@ func (l layout) Election(name string, k *keys.Key) string {
 		}
 		k.IsForever = true
 	}
+	if isEndpoint(k.Value) {
+		return ""
+	}
 	if name == k.Owner { // the prefix is that of a single election
 		return l.base
 	}
@@ -55,8 +59,14 @@ func (l layout) Election(name string, k *keys.Key) string {
 	return name
 }
 
+// isEndpoint reports whether etcd's package naming/endpoints has written a value.
+func isEndpoint(value []byte) bool {
+	var fields map[string]json.RawMessage
+	return json.Unmarshal(value, &fields) == nil && fields["Op"] != nil && fields["Addr"] != nil
+}
+
 // State implements [keys.Layout]. The oldest key leads.
-func (layout) State(all map[string]*keys.Key) keys.State {
+func (layout) State(all map[string]*keys.Key, _ *keys.Past) keys.State {
 	const minLeaseDigits = 12 // of the ids that etcd chooses
 	for _, k := range all {
 		if !k.IsForever || len(k.Owner) >= minLeaseDigits {

@@ -18,7 +18,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 )
 
-// Timeout is the maximum time until a response.
+// Timeout is the usual limit for the time until a response.
 const Timeout = 5 * time.Second
 
 // maxErrorLength limits the bytes that are read from an error response.
@@ -33,6 +33,7 @@ type Client struct {
 	servers []*url.URL
 	user    *url.Userinfo
 	http    *http.Client
+	timeout time.Duration
 
 	mu      sync.Mutex
 	current int // index into servers; guarded by mu
@@ -40,8 +41,8 @@ type Client struct {
 
 // New returns a client for the servers, which are URLs. The TLS configuration
 // may be nil.
-func New(store string, servers []string, config *tls.Config) (*Client, error) {
-	c := &Client{store: store, http: &http.Client{Transport: newTransport(config)}}
+func New(store string, servers []string, config *tls.Config, timeout time.Duration) (*Client, error) {
+	c := &Client{store: store, http: &http.Client{Transport: newTransport(config, timeout)}, timeout: timeout}
 	for _, text := range servers {
 		u, err := url.Parse(text)
 		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
@@ -60,10 +61,10 @@ func New(store string, servers []string, config *tls.Config) (*Client, error) {
 	return c, nil
 }
 
-func newTransport(config *tls.Config) http.RoundTripper {
+func newTransport(config *tls.Config, timeout time.Duration) http.RoundTripper {
 	t := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		ResponseHeaderTimeout: Timeout,
+		ResponseHeaderTimeout: timeout,
 		IdleConnTimeout:       time.Minute,
 	}
 
@@ -77,11 +78,22 @@ func newTransport(config *tls.Config) http.RoundTripper {
 // User returns the user and the password in the URLs, or nil.
 func (c *Client) User() *url.Userinfo { return c.user }
 
-// WithTimeout limits a whole request, including its body, to [Timeout]. It is
+// UseServerOf moves to the server that another client of the same servers uses.
+func (c *Client) UseServerOf(other *Client) {
+	other.mu.Lock()
+	server := other.current
+	other.mu.Unlock()
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.current = server
+}
+
+// WithTimeout limits a whole request, including its body, to the timeout. It is
 // not meant for streams.
 func (c *Client) WithTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, Timeout,
-		fmt.Errorf("%s did not respond within %s", c.store, Timeout))
+	return context.WithTimeoutCause(ctx, c.timeout,
+		fmt.Errorf("%s did not respond within %s", c.store, c.timeout))
 }
 
 // Do sends a request to the current server. The path may include a query.

@@ -16,13 +16,15 @@ type elections struct {
 	electionOf map[string]string          // key name -> election
 	keys       map[string]map[string]*Key // election -> key name -> key
 	exclude    []string                   // see [Source]
-	skipped    map[string]bool            // names of the keys that have an owner, but no election
+	skipped    map[string]string          // owners of the keys that belong to no election, by name
+	unreadable map[string]string          // key name -> election, or ""
 }
 
 func newElections(l Layout, exclude []string) *elections {
 	return &elections{
 		exclude:    exclude,
-		skipped:    map[string]bool{},
+		skipped:    map[string]string{},
+		unreadable: map[string]string{},
 		layout:     l,
 		electionOf: map[string]string{},
 		keys:       map[string]map[string]*Key{},
@@ -41,6 +43,7 @@ func (e *elections) apply(r *Report) []string {
 		clear(e.electionOf)
 		clear(e.keys)
 		clear(e.skipped)
+		clear(e.unreadable)
 	}
 
 	for name, k := range r.Changed {
@@ -51,15 +54,20 @@ func (e *elections) apply(r *Report) []string {
 			e.remove(election, name)
 		}
 		delete(e.skipped, name)
-		if k == nil || e.isExcluded(escape(name)) {
+		delete(e.unreadable, name)
+		if k == nil {
 			continue
 		}
-		hasOwner := k.Owner != "" // the layout may guess one
-		if election := e.layout.Election(name, k); election != "" {
+		owner := k.Owner // the layout may guess one
+		switch election, isExcluded := e.classify(name, k); {
+		case isExcluded:
+		case k.IsUnreadable:
+			e.unreadable[name] = election
+		case election != "":
 			changed[election] = true
 			e.add(election, name, k)
-		} else if hasOwner {
-			e.skipped[name] = true
+		case owner != "":
+			e.skipped[name] = owner
 		}
 	}
 	return slices.Sorted(maps.Keys(changed))
@@ -81,7 +89,24 @@ func (e *elections) remove(election, name string) {
 	}
 }
 
-func (e *elections) state(election string) State { return e.layout.State(e.keys[election]) }
+// classify returns the election of a key, or "". It may be called concurrently.
+func (e *elections) classify(name string, k *Key) (election string, isExcluded bool) {
+	election = e.layout.Election(name, k)
+	if e.isExcluded(escape(name)) || (election != "" && e.isExcluded(escape(election))) {
+		return "", true
+	}
+	return election, false
+}
+
+// isHidden reports whether a key of an election, or one above it, may not be read.
+func (e *elections) isHidden(election string) bool {
+	for name, of := range e.unreadable {
+		if of == election || name == "" || strings.HasPrefix(election+"/", name+"/") {
+			return true
+		}
+	}
+	return false
+}
 
 // isExcluded reports whether a pattern matches a name or one of its parents.
 func (e *elections) isExcluded(name string) bool {

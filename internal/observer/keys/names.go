@@ -2,6 +2,7 @@ package keys
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 )
 
@@ -19,4 +20,12 @@ func escape(election string) string {
 		}
 	}
 	return b.String()
+}
+
+// unescape is the reverse of escape. That keeps a percent sign, so the result is only the likeliest name.
+func unescape(component string) string {
+	if name, err := url.PathUnescape(component); err == nil && escape(name) == component {
+		return name
+	}
+	return component
 }

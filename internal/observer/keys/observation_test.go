@@ -21,7 +21,7 @@ type oneLock struct{ renewed, expires time.Time }
 
 func (*oneLock) Election(name string, _ *keys.Key) string { return name }
 
-func (*oneLock) State(all map[string]*keys.Key) keys.State {
+func (*oneLock) State(all map[string]*keys.Key, _ *keys.Past) keys.State {
 	if k := keys.Oldest(all); k != nil {
 		return keys.Led(k)
 	}
@@ -44,11 +44,11 @@ func (l *oneLock) Watch(ctx context.Context, _ string, report func(*keys.Report)
 func TestUnchangedKeyProvesNoRenewal(t *testing.T) {
 	for renewedAfterReturn, wantUnknown := range map[time.Duration]int{0: 1, 10 * time.Second: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			j, renewed := observertest.InMemory(t), time.Now().Add(2*time.Minute+renewedAfterReturn)
+			j, renewed := observertest.InMemory(t), time.Now().Add(3*time.Minute+renewedAfterReturn)
 			l := &oneLock{renewed: renewed, expires: renewed.Add(15 * time.Second)}
 			source := &keys.Source{Title: "store", Store: l, Layout: l, Logger: slog.New(slog.DiscardHandler)}
 			stop := j.Run(source)
-			sleep.For(t.Context(), time.Minute)
+			sleep.For(t.Context(), 2*time.Minute)
 			stop()
 			sleep.For(t.Context(), time.Minute)
 			j.Run(source)

@@ -75,6 +75,10 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		return err
 	}
 
+	if store, ok := s.Store.(SelectiveStore); ok {
+		store.Select(o.selection())
+	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	arrivals, ended := make(chan arrival, maxWaiting), make(chan struct{})
 	go func() {
@@ -134,6 +138,9 @@ func (s *Source) resume(ctx context.Context, recorder *observer.Recorder) (*obse
 			elections:   newElections(s.Layout, s.Exclude),
 			leaders:     map[string]leader{},
 			pendingEnds: map[string]pendingEnd{},
+			memories:    map[string]Memory{},
+			isPlain:     recorder.IsPlain(),
+			reviewedAt:  time.Now(),
 			syncedAt:    last.At,
 			lastContact: time.Now(),
 		}
@@ -160,6 +167,14 @@ func (s *Source) key(election string) observer.Key {
 		return observer.Key{Group: group, Component: escape(component)}
 	}
 	return observer.Key{Group: cmp.Or(s.Group, s.Title), Component: escape(election)}
+}
+
+// path returns the escaped name of a component's election.
+func (s *Source) path(key observer.Key) string {
+	if s.GroupPerElection && s.Group == "" {
+		return key.Group + "/" + key.Component
+	}
+	return key.Component
 }
 
 func (s *Source) scope() string { return s.Group + " " + s.Scope }

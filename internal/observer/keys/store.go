@@ -17,6 +17,9 @@ import (
 type Key struct {
 	Value []byte
 
+	// IsUnreadable is set if the store does not tell journald anything of the key, or of those below it.
+	IsUnreadable bool
+
 	// Owner is the lease or session that holds the key, or "" if none does.
 	Owner string
 	// IsForever is set if the key is named after its owner, but not tied to it.
@@ -60,6 +63,9 @@ type Report struct {
 	// Losses tells how the owners that have lost a key did so, as far as the
 	// store knows.
 	Losses map[string]Loss
+
+	// Guesses are only for a journal with older rules.
+	Guesses Guesses
 }
 
 func (r *Report) isHeartbeat() bool { return !r.Complete && len(r.Changed) == 0 }
@@ -86,6 +92,20 @@ type Store interface {
 	Watch(ctx context.Context, since string, report func(*Report) error) error
 }
 
+// SelectiveStore is a [Store] that must ask for each key, and therefore reports only those of elections.
+// An election's name must be that of its lock.
+type SelectiveStore interface {
+	// Select is called before the first watch of an observation.
+	Select(s Selection)
+}
+
+// Selection tells which keys matter. Its functions may be called concurrently.
+type Selection struct {
+	Inherited []string                         // the elections that an earlier run has left in the journal
+	Election  func(name string, k *Key) string // as in a [Layout]
+	IsListed  func(election string) bool       // the journal has it, and it has not ended
+}
+
 // State is the state of an election.
 type State struct {
 	Leader *journal.LeaderInfo // nil if nobody leads
@@ -98,22 +118,26 @@ type State struct {
 	// that key up, see [journal.EndLapsed].
 	Owner, Orderly string
 
+	// MayBeMutex is set unless the kind of lock serves only for elections. HasValue is set if the holder has written one.
+	MayBeMutex, HasValue bool
+
 	// NameIsHolding, SameOwner and Members are as in [observer.Election].
 	NameIsHolding bool
 	SameOwner     string
 	Members       *observer.MemberState
 
-	// Reason tells why nobody leads.
-	Reason string
+	// Reason tells why nobody leads, and Obstacle why nobody has followed.
+	Reason, Obstacle string
 
 	// Vacant is set if the election exists without a leader, to its end.
 	Vacant string
 
-	// Unknown tells why the last leader may work on without its key.
+	// Unknown tells why the keys don't show whether a leader works. Without a
+	// Leader, the last one may work on, and its term continues if it gets its key back.
 	Unknown string
 
-	// Grace is the time in which the last leader may acquire the lock again
-	// without having stopped its work. If it does, its term continues.
+	// Grace is the time after the loss of that key in which another outcome
+	// shows that the leader had stopped by then.
 	Grace time.Duration
 
 	// Deleted is set if the election does not exist any more.
@@ -127,7 +151,22 @@ type Layout interface {
 
 	// State derives the state of an election from its keys. The map may be
 	// empty.
-	State(keys map[string]*Key) State
+	State(keys map[string]*Key, past *Past) State
+}
+
+// Past is what a [Layout] may know of an election beside its present keys.
+type Past struct {
+	observer.Past
+	Memory
+
+	IsPlain bool // see [observer.Recorder.IsPlain]
+}
+
+// Memory is the part of a [Past] that the layout writes itself. It lasts until journald stops.
+type Memory struct {
+	IsNew       bool // the election is being set up, and has had no leader yet
+	HasStandby  bool
+	StandbyLost time.Time // when the last one went away
 }
 
 // Oldest returns the key that was acquired first, or nil. It leads if each
@@ -142,13 +181,9 @@ func Oldest(all map[string]*Key) *Key {
 	return first
 }
 
-// Led returns the state of an election in which a key leads. A key without a
-// value is a mutex, which needs no holder once it is free.
+// Led returns the state of a lock that a key holds.
 func Led(k *Key) State {
-	s := State{Leader: Holder(k), Since: k.Since, Owner: k.Owner, Orderly: journal.EndFinished}
-	if len(k.Value) == 0 {
-		s.Orderly = journal.EndDeleted
-	}
+	s := State{Leader: Holder(k), Since: k.Since, Owner: k.Owner, Orderly: journal.EndReleased, MayBeMutex: true, HasValue: len(k.Value) > 0}
 	if k.IsRecounted {
 		s.SameOwner = k.Owner + "-"
 	}

@@ -298,7 +298,7 @@ func (s scene) renewPatroni(leader string, acquired time.Time, ttl, failsafe str
 func TestPatroniModes(t *testing.T) {
 	for name, mode := range map[string]struct{ config, failsafe, reason, resumed string }{
 		"pause":    {config: `{"pause": true}`, reason: patroni.Paused, resumed: "vacant: lapsed"},
-		"failsafe": {config: `{}`, failsafe: `{"pg-1": "http://pg-1"}`, reason: patroni.Failsafe, resumed: "unknown: " + patroni.Failsafe},
+		"failsafe": {config: `{"failsafe_mode": true}`, failsafe: `{"pg-1": "http://pg-1"}`, reason: patroni.Failsafe, resumed: "unknown: " + patroni.Failsafe},
 	} {
 		lapse := func(s scene) (acquired time.Time, stop func()) {
 			s.annotate("endpoints", "pg-config", map[string]string{"config": mode.config})

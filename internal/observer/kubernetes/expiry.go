@@ -119,6 +119,7 @@ func (t *lockTracker) expireBy(l *lock, latest time.Time, how deliveryMode) {
 	}
 	defer t.seekCause(l.newLoss(time.Time{}))()
 	t.reportLeaderChanges(l, c)
+	t.readPatroniMember(l, how)
 	if l.isUnknown {
 		t.markKnown(l, !l.isUndated)
 	}

@@ -1,10 +1,11 @@
 package kubernetes
 
 import (
-	"context"
 	"strings"
+	"sync/atomic"
+	"time"
 
-	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
@@ -16,29 +17,57 @@ import (
 type patroniLock struct {
 	isFailsafe bool
 	heldBack   *holderChange
+
+	failedAt atomic.Pointer[time.Time] // of the last look at the members, if it found no working primary
+
+	// Only the writes in the queue use these.
+	isInDoubt bool // the members don't show whether the holder works
+	memory    keys.Memory
 }
 
 func (l *lock) isHeldBack() bool { return l.patroni != nil && l.patroni.heldBack != nil }
 
-// configID returns the object with the configuration of a lock's cluster.
-func (l *lock) configID() objectID {
+// patroniObject is what Patroni keeps in an object beside its lock.
+type patroniObject struct {
+	config      patroni.Config
+	syncStandby string
+	labels      map[string]string
+}
+
+// siblingID returns another object of a lock's cluster.
+func (l *lock) siblingID(suffix string) objectID {
 	id := l.id
-	id.name = strings.TrimSuffix(id.name, "-leader") + "-config"
+	id.name = strings.TrimSuffix(id.name, "-leader") + suffix
 	return id
 }
 
-// notePatroniConfig notes whether an object pauses a cluster. The caller must
+func (l *lock) configID() objectID { return l.siblingID("-config") }
+
+// notePatroniConfig keeps the configuration and the synchronous replicas of a cluster. The caller must
 // hold t.mu, as for the methods below.
 func (t *lockTracker) notePatroniConfig(id objectID, o *kubewire.Object) {
-	if !strings.HasSuffix(id.name, "-config") {
-		return
+	switch a := o.Metadata.Annotations; {
+	case strings.HasSuffix(id.name, "-config") && a["config"] != "":
+		wasPaused := t.isPaused(id)
+		t.patroniObjects[id] = patroniObject{config: patroni.ParseConfig([]byte(a["config"])), labels: o.Metadata.Labels}
+		if wasPaused && !t.isPaused(id) {
+			t.endPause(id)
+		}
+	case strings.HasSuffix(id.name, "-sync") && a["sync_standby"] != "":
+		t.patroniObjects[id] = patroniObject{syncStandby: a["sync_standby"]}
+	default:
+		delete(t.patroniObjects, id)
 	}
-	if patroni.IsPaused([]byte(o.Metadata.Annotations["config"])) {
-		t.pausedClusters[id] = true
-	} else if t.pausedClusters[id] {
-		delete(t.pausedClusters, id)
-		t.endPause(id)
-	}
+}
+
+func (t *lockTracker) isPaused(config objectID) bool {
+	return bool(t.patroniObjects[config].config.IsPaused)
+}
+
+// isFailsafe prefers the configuration, since the lock keeps its annotation when the mode is turned off.
+func (t *lockTracker) isFailsafe(l *lock) bool {
+	o, isKnown := t.patroniObjects[l.configID()]
+	return l.patroni.isFailsafe && (!isKnown || bool(o.config.IsFailsafe))
 }
 
 // endPause reports the lapse that a cluster's pause has held back. From now on
@@ -51,6 +80,7 @@ func (t *lockTracker) endPause(config objectID) {
 		lapse := *l.patroni.heldBack
 		if l.patroni.heldBack = nil; !t.holdBack(l, lapse) {
 			t.reportLeaderChanges(l, lapse)
+			t.readPatroniMember(l, liveEvent)
 			t.markKnown(l, false)
 		}
 	}
@@ -61,9 +91,9 @@ func (t *lockTracker) holdBack(l *lock, c holderChange) bool {
 	switch {
 	case l.patroni == nil:
 		return false
-	case t.pausedClusters[l.configID()]:
+	case t.isPaused(l.configID()):
 		t.markUnknown(l, c.renewed, patroni.Paused)
-	case l.patroni.isFailsafe:
+	case t.isFailsafe(l):
 		t.markUnknown(l, c.renewed, patroni.Failsafe)
 	default:
 		return false
@@ -97,24 +127,5 @@ func (t *lockTracker) updatePatroni(l *lock, o *kubewire.Object, next *lockrecor
 		t.reportLeaderChanges(l, lapse)
 	}
 	// In failsafe mode nobody takes over from a primary that works.
-	t.markKnown(l, !isBack && !t.pausedClusters[l.configID()])
-}
-
-// readPatroniMember records the state that the holder has written into its pod.
-// Patroni renews the lock of a primary that has crashed or is stopping.
-func (t *lockTracker) readPatroniMember(l *lock, how deliveryMode) {
-	if l.patroni == nil || !l.isHeld() || (how != liveEvent && how != currentList) {
-		return
-	}
-	namespace, name := l.id.namespace, l.record.Holder
-	for key, leader := range l.leaders() {
-		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error {
-			pod, found := t.podFinder.findPod(ctx, namespace, name)
-			if !found {
-				return nil
-			}
-			state := &observer.MemberState{Leader: patroni.Fault([]byte(pod.Metadata.Annotations["status"]))}
-			return r.Record(ctx, observer.Election{Key: key, Leader: leader, NameIsHolding: true, State: state})
-		})
-	}
+	t.markKnown(l, !isBack && !t.isPaused(l.configID()))
 }

@@ -169,6 +169,7 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 		}
 		t.markUnverified()
 		t.reassertLeaders()
+		t.rereadPatroniMembers()
 		c.saveFault(ctx)
 		if err := c.update(ctx); err != nil {
 			return err

@@ -51,7 +51,7 @@ type lockTracker struct {
 	clock                  serverClock
 	locks                  map[objectID]*lock
 	flinkNamespaces        map[string]string // namespace of each Flink cluster
-	pausedClusters         map[objectID]bool // Patroni's objects of configuration that say so
+	patroniObjects         map[objectID]patroniObject
 	hasFound               bool              // there has been a lock
 	duplicateFlinkClusters map[objectID]bool // Flink clusters that are ignored because their name is taken
 }
@@ -66,7 +66,7 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 		locks:                  map[objectID]*lock{},
 		flinkNamespaces:        map[string]string{},
 		duplicateFlinkClusters: map[objectID]bool{},
-		pausedClusters:         map[objectID]bool{},
+		patroniObjects:         map[objectID]patroniObject{},
 		hasFound:               saved.hasFound,
 		savedSkews:             saved.Skews,
 		clock:                  savedClock(saved),
@@ -187,8 +187,14 @@ func (t *lockTracker) markUnknown(l *lock, since time.Time, reason string) {
 // that an earlier run began. isSettled tells that the journal has all of it now.
 func (t *lockTracker) markKnown(l *lock, isSettled bool) {
 	l.isUnknown = false
+	members := l.patroni
 	for key := range l.leaders() {
-		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error { return r.Known(ctx, key, isSettled) })
+		t.queue.add(key, func(ctx context.Context, r *observer.Recorder) error {
+			if members != nil && members.isInDoubt {
+				return nil // the next look at its members ends that
+			}
+			return r.Known(ctx, key, isSettled)
+		})
 	}
 }
 
@@ -348,6 +354,7 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 			since = l.heldSince()
 		}
 		t.reportLeaderChanges(l, holderChange{at: since, reason: reasonReleased, end: l.orderlyEnd(l.isHeld()), deliveryMode: liveEvent})
+		t.readPatroniMember(l, liveEvent)
 		t.markKnown(l, !missed)
 	}
 }
@@ -466,7 +473,7 @@ func (t *lockTracker) handleDeletion(f *watchFeed, o *kubewire.Object, how deliv
 	defer t.mu.Unlock()
 	id := f.objectID(o)
 	delete(t.duplicateFlinkClusters, id)
-	delete(t.pausedClusters, id)
+	delete(t.patroniObjects, id)
 	l := t.locks[id]
 	if l == nil {
 		return

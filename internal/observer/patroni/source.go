@@ -1,16 +1,13 @@
 package patroni
 
 import (
+	"cmp"
 	"encoding/json"
-	"fmt"
 	"log/slog"
-	"maps"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -37,29 +34,32 @@ func NewSource(store keys.Store, prefix, group string, logger *slog.Logger) *key
 
 // Names of the keys of a cluster.
 const (
-	leaderKey   = "leader"
-	historyKey  = "history"  // past PostgreSQL timelines, one for each promotion
-	failsafeKey = "failsafe" // members to ask if the store is down; only in failsafe mode
-	failoverKey = "failover" // an operator's pending request for a switchover
-	configKey   = "config"
-	memberKeys  = "members" // directory with a key for each member
+	leaderKey     = "leader"
+	historyKey    = "history"    // past PostgreSQL timelines, one for each promotion
+	initializeKey = "initialize" // empty during the bootstrap
+	syncKey       = "sync"       // the synchronous replicas
+	failoverKey   = "failover"   // an operator's pending request for a switchover
+	configKey     = "config"
+	memberKeys    = "members" // directory with a key for each member
 )
 
 // layout maps the keys of a Patroni cluster to one election,
-// "<cluster>/leader". The leader key alone decides which member is the primary.
-// The other keys add its address, the time of its promotion, and the reason for
+// "<cluster>/leader". The leader key names the member that should be the primary.
+// The other keys tell whether it is, and add its address, the time of its promotion, and the reason for
 // a vacancy.
 type layout struct{}
 
 // Election implements [keys.Layout].
 func (layout) Election(name string, _ *keys.Key) string {
 	cluster, key := path.Split(name)
-	switch key {
-	case leaderKey, historyKey, failsafeKey, failoverKey, configKey:
-		return cluster + leaderKey
+	if path.Base(cluster) == memberKeys {
+		return strings.TrimSuffix(cluster, memberKeys+"/") + leaderKey
 	}
-	if cluster, ok := strings.CutSuffix(cluster, memberKeys+"/"); ok {
-		return cluster + leaderKey
+	switch key {
+	case leaderKey, historyKey, initializeKey, syncKey, failoverKey, configKey:
+		if !strings.HasSuffix(cluster, "/optime/") { // optime/leader has the position of the primary's log
+			return cluster + leaderKey
+		}
 	}
 	return ""
 }
@@ -77,7 +77,7 @@ func (c clusterKeys) decode(key string, target any) {
 }
 
 // State implements [keys.Layout].
-func (layout) State(all map[string]*keys.Key) keys.State {
+func (layout) State(all map[string]*keys.Key, past *keys.Past) keys.State {
 	if len(all) == 0 {
 		return keys.State{Deleted: true}
 	}
@@ -85,68 +85,77 @@ func (layout) State(all map[string]*keys.Key) keys.State {
 	c := clusterKeys{}
 	for name, k := range all {
 		dir, key := path.Split(name)
-		if strings.HasSuffix(dir, memberKeys+"/") {
+		if path.Base(dir) == memberKeys {
 			key = memberKeys + "/" + key
 		}
 		c[key] = k
 	}
 
 	if k := c[leaderKey]; k != nil && k.Owner != "" {
-		return keys.State{
-			Leader: c.leader(k), Since: c.promotedAt(string(k.Value)), Owner: k.Owner, Orderly: journal.EndLapsed,
-			NameIsHolding: true, Members: c.members(string(k.Value)),
-		}
+		past.IsNew = false
+		return c.held(k, past)
 	}
+	// The last step of a bootstrap is the leader key, so a new cluster stays one until then.
+	if past.IsNew = past.IsNew || (!past.WasLed && c.isUninitialized()); past.IsNew {
+		return keys.State{}
+	}
+	return c.free(past)
+}
 
-	s := keys.State{Reason: c.reason(), Grace: c.grace(), Vacant: journal.EndAbandoned, NameIsHolding: true}
-	for name := range c {
-		if strings.HasPrefix(name, memberKeys+"/") {
-			s.Vacant = journal.EndUnmeasured
+func (c clusterKeys) value(key string) []byte { return cmp.Or(c[key], &keys.Key{}).Value }
+
+func (c clusterKeys) isUninitialized() bool {
+	return len(c.value(initializeKey)) == 0 && (c[initializeKey] != nil || c[configKey] == nil)
+}
+
+func (c clusterKeys) cluster() *Cluster {
+	var sync struct {
+		Standby string `json:"sync_standby"`
+	}
+	c.decode(syncKey, &sync)
+	cluster := &Cluster{Config: ParseConfig(c.value(configKey)), SyncStandby: sync.Standby, Members: map[string]*Member{}}
+	for key, k := range c {
+		if name, isMember := strings.CutPrefix(key, memberKeys+"/"); isMember {
+			cluster.Members[name] = ParseMember(k.Value)
 		}
 	}
-	if config := c[configKey]; config != nil && IsPaused(config.Value) {
-		s.Grace, s.Unknown = 0, Paused
-	} else if s.Grace > 0 {
-		s.Unknown = Failsafe
-		if s.Vacant == journal.EndAbandoned {
-			s.Grace = 0 // no member reaches the store, so the primary could not take its key back
+	return cluster
+}
+
+// held returns the state of a cluster with the leader key k. A term begins only when its holder
+// works, so that a failover is one outage, and a promotion that hangs ends none.
+func (c clusterKeys) held(k *keys.Key, past *keys.Past) keys.State {
+	holder, cluster := string(k.Value), c.cluster()
+	s := keys.State{Leader: keys.Holder(k), Since: c.promotedAt(holder), Owner: k.Owner, Orderly: journal.EndLapsed, NameIsHolding: true}
+	s.Members, s.Unknown = cluster.Judge(holder, past)
+	if past.IsPlain && past.Holder != s.Leader.Candidate && s.Members != nil && s.Members.Leader != "" {
+		obstacle := s.Leader.Candidate + " holds the lock, but " + s.Members.Leader
+		return keys.State{Reason: c.reason(), Obstacle: obstacle, Vacant: journal.EndUnmeasured, NameIsHolding: true}
+	}
+	if m := cluster.Members[holder]; m != nil {
+		if s.Leader.Address = m.Postgres; m.API != "" {
+			s.Leader.Properties = map[string]string{"api_url": m.API}
 		}
 	}
 	return s
 }
 
-// members describes the members that can't work, by their own keys.
-func (c clusterKeys) members(leader string) *observer.MemberState {
-	var state observer.MemberState
-	var standbys []string
-	for _, key := range slices.Sorted(maps.Keys(c)) {
-		name, isMember := strings.CutPrefix(key, memberKeys+"/")
-		switch fault := Fault(c[key].Value); {
-		case !isMember || fault == "":
-		case name == leader:
-			state.Leader = fault
-		default:
-			standbys = append(standbys, name+" can't take over: it "+fault)
-		}
+// free returns the state of a cluster without a leader key.
+func (c clusterKeys) free(past *keys.Past) keys.State {
+	cluster := c.cluster()
+	s := keys.State{Reason: c.reason(), Vacant: journal.EndUnmeasured, NameIsHolding: true}
+	if len(cluster.Members) == 0 {
+		s.Vacant = journal.EndAbandoned
 	}
-	state.Standbys = fmt.Sprintf("%.1000s", strings.Join(standbys, "; "))
-	return &state
-}
-
-// leader describes the holder of the leader key k, with the URLs from its
-// member key.
-func (c clusterKeys) leader(k *keys.Key) *journal.LeaderInfo {
-	var member struct {
-		Postgres string `json:"conn_url"`
-		API      string `json:"api_url"`
+	switch isPaused, mayWork := bool(cluster.Config.IsPaused), cluster.mayHavePrimary(past); {
+	case isPaused && mayWork:
+		s.Unknown = Paused
+	case isPaused:
+		s.Obstacle = "Patroni is paused, and no member runs as the primary"
+	case bool(cluster.Config.IsFailsafe) && mayWork: // nobody takes over from a primary that works
+		s.Unknown, s.Grace = Failsafe, cluster.Config.cycle()
 	}
-	c.decode(memberKeys+"/"+string(k.Value), &member)
-	l := keys.Holder(k)
-	l.Address = member.Postgres
-	if member.API != "" {
-		l.Properties = map[string]string{"api_url": member.API}
-	}
-	return l
+	return s
 }
 
 // promotedAt returns when a member became primary, or the zero time if unknown.
@@ -180,27 +189,4 @@ func (c clusterKeys) reason() string {
 		return "switchover"
 	}
 	return "the leader key was deleted"
-}
-
-// grace returns how long to wait for a lost leader key to come back.
-//
-// In failsafe mode a primary keeps working while the store is down, as long as
-// all members agree. Its key expires although it still leads, and it creates
-// the key again later. There is no grace period without that mode, or during a
-// switchover.
-func (c clusterKeys) grace() time.Duration {
-	var members map[string]string
-	c.decode(failsafeKey, &members)
-	var order map[string]any
-	c.decode(failoverKey, &order)
-	if len(members) == 0 || len(order) > 0 {
-		return 0
-	}
-
-	config := struct {
-		LoopWait     float64 `json:"loop_wait"`
-		RetryTimeout float64 `json:"retry_timeout"`
-	}{LoopWait: 10, RetryTimeout: 10} // Patroni's defaults, in seconds
-	c.decode(configKey, &config)
-	return time.Duration((config.LoopWait + config.RetryTimeout) * float64(time.Second))
 }

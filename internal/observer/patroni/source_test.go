@@ -94,8 +94,8 @@ func TestLeaderOfCluster(t *testing.T) {
 	for _, all := range recorded[1:] {
 		s.apply(all)
 	}
-	// All members have died, and the primary does not come back.
-	s.apply([]change{{Key: "/service/batman/config", Value: `{"loop_wait": 0.1, "retry_timeout": 0.1}`}})
+	// Without failsafe mode, the loss of the key ends the term.
+	s.apply([]change{{Key: "/service/batman/config", Value: `{}`}})
 	s.call("kv/deleterange", map[string]any{"key": []byte("/service/batman/leader")})
 	j.AwaitEvent("revoke pg2: the leader key was deleted")
 	// As patronictl remove does.

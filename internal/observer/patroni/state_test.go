@@ -52,13 +52,14 @@ func TestFirstLook(t *testing.T) {
 	c.observe()
 	c.j.AwaitFault("patroni", "no election was found below /service; "+
 		"check Patroni's namespace, and that it uses etcd3, since journald does not read the keys of its section etcd")
-	c.member("pg-2", "running")
+	c.apply([]change{{Key: "/service/shop/initialize", Value: "1"}, {Key: "/service/shop/members/pg-2", Value: "{}", Lease: "9"}})
 	c.await("vacant: unmeasured")
 	c.j.AwaitFault("patroni", "")
 }
 
 func TestPause(t *testing.T) {
 	c := newCluster(t)
+	c.member("pg-1", "running")
 	c.put("leader", "pg-1", "1")
 	stop := c.observe()
 	c.await("pg-1 leads")
@@ -82,7 +83,7 @@ func TestPause(t *testing.T) {
 	c.await("unknown: " + patroni.Paused)
 	c.put("config", `{}`, "")
 	c.j.AwaitLeader("shop", "leader", "")
-	c.await("vacant: lapsed")
+	c.await("vacant: unmeasured")
 }
 
 func TestMembers(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
+	"github.com/leadership-journal/journald/view"
 )
 
 // newSource returns a source for a new path, which is its Scope.
@@ -51,11 +52,13 @@ func TestSingleZnodes(t *testing.T) {
 	p.Close()
 	for name := range locks {
 		j.AwaitState("zookeeper", name, "vacant: unmeasured")
+		require.Equal(t, view.Down, j.Availability("zookeeper", name))
 	}
 }
 
-func TestFreeMutexEnds(t *testing.T) {
+func TestFreeMutexEndsUnderOlderRules(t *testing.T) {
 	j, p := observertest.New(t), newParticipant(t)
+	j.UseRules(8)
 	source := p.newSource()
 	stop := j.Run(source)
 	take := func(name string) string {
@@ -89,4 +92,32 @@ func TestSkippedAndExcluded(t *testing.T) {
 	j.AwaitSkipped("zookeeper", "keys that are no known lock in brokers")
 	j.AwaitState("zookeeper", "test-1/leader", "ended")
 	j.AwaitState("zookeeper", "prod/leader", "a leads")
+}
+
+func TestUnreadableLockIsNotKnown(t *testing.T) {
+	j, p := observertest.New(t), newParticipant(t)
+	source := p.newSource()
+	p.hold(source.Scope+"/kafka/controller", "a")
+	p.create(source.Scope + "/latch")
+	hidden := map[string]string{"kafka/controller": source.Scope + "/kafka", "latch": p.join(source.Scope+"/latch", "latch-", "a")}
+	allow := func(permissions int32) {
+		for _, node := range hidden {
+			_, err := p.SetACL(node, gozk.WorldACL(permissions), -1)
+			require.NoError(t, err)
+		}
+	}
+	await := func(state string) {
+		for election := range hidden {
+			j.AwaitState("zookeeper", election, state)
+		}
+	}
+	stop := j.Run(source)
+	await("a leads")
+	stop()
+	allow(gozk.PermAll &^ gozk.PermRead)
+	j.Run(source)
+	await("unknown: journald may not read its keys")
+	allow(gozk.PermAll)
+	await("a leads")
+	require.Equal(t, []string{"grant a", "grant a"}, j.Terms())
 }

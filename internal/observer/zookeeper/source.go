@@ -45,10 +45,11 @@ type layout struct {
 
 // Election implements [keys.Layout].
 func (l layout) Election(name string, k *keys.Key) string {
-	if k.Owner != "" && l.single.MatchString(name) {
+	mayBeHeld := k.Owner != "" || k.IsUnreadable
+	if mayBeHeld && l.single.MatchString(name) {
 		return name
 	}
-	if k.Owner == "" || !l.candidate.MatchString(name) {
+	if !mayBeHeld || !l.candidate.MatchString(name) {
 		return ""
 	}
 	if election := path.Dir(name); election != "." {
@@ -59,7 +60,7 @@ func (l layout) Election(name string, k *keys.Key) string {
 
 // State implements [keys.Layout]. The oldest node has the lowest number, and
 // leads.
-func (l layout) State(all map[string]*keys.Key) keys.State {
+func (l layout) State(all map[string]*keys.Key, _ *keys.Past) keys.State {
 	first := keys.Oldest(all)
 	for name, k := range all {
 		if k != first {
@@ -70,7 +71,7 @@ func (l layout) State(all map[string]*keys.Key) keys.State {
 			holder.Value = []byte(holderName(k.Value))
 		}
 		s := keys.Led(&holder)
-		if l.mutex.MatchString(name) {
+		if s.MayBeMutex = l.mutex.MatchString(name); s.MayBeMutex {
 			s.Leader.Properties = map[string]string{observer.RecipeProperty: observer.RecipeLock}
 		}
 		return s

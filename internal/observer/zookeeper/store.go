@@ -97,7 +97,7 @@ func (t *tree) apply(c *znode.Change) *keys.Report {
 }
 
 func key(n *znode.Node) *keys.Key {
-	k := &keys.Key{Value: n.Data, Acquired: n.Created, Since: n.CreatedAt}
+	k := &keys.Key{Value: n.Data, Acquired: n.Created, Since: n.CreatedAt, IsUnreadable: n.IsUnreadable}
 	if n.Session != 0 {
 		k.Owner = fmt.Sprintf("0x%x", uint64(n.Session))
 	}

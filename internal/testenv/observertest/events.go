@@ -36,6 +36,9 @@ func describeEvent(e *journal.Event) string {
 		if d.Workload != nil {
 			return "workload " + d.Workload.Name
 		}
+		if d.Use != "" || d.Obstacle != "" {
+			return "note " + d.Use + d.Obstacle
+		}
 		if d.Entry != nil {
 			return "lock held by " + d.Entry.Candidate
 		}

@@ -78,6 +78,14 @@ func (j *Journal) Append(events ...journal.Event) {
 	require.NoError(j.tb, err)
 }
 
+// UseRules changes the version of the rules, as the last step of an upgrade does.
+func (j *Journal) UseRules(version int) {
+	j.tb.Helper()
+	e := sim.Takeover("test", fmt.Sprint("rules-", version), time.Now().UTC())
+	e.Data = &journal.Takeover{Instance: "test", Rules: version}
+	j.Append(e)
+}
+
 // Log returns the log, for a test that wraps it.
 func (j *Journal) Log() journal.Log { return j.log }
 

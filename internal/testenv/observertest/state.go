@@ -85,3 +85,9 @@ func (j *Journal) awaitText(want string, get func() string) {
 	var got string
 	wait.Until(j.tb, "the state is\n"+want, func() bool { got = get(); return got == want }, "it is\n", wait.Last(&got))
 }
+
+// Availability returns the state of an election that the journal must have.
+func (j *Journal) Availability(group, component string) (state view.Availability) {
+	j.Read(func(v *view.View) { state, _ = v.Group(group).Availability(v.Component(group, component)) })
+	return state
+}

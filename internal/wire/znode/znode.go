@@ -10,6 +10,7 @@ type Node struct {
 	Created      uint64    // ID of the transaction (zxid) that created the node
 	CreatedAt    time.Time // time of the creation
 	ChildChanges int32     // number of creations and deletions of children
+	IsUnreadable bool      // its ACL hides all of that, and its children
 }
 
 // Change is an update from the watch of a tree of nodes, relative to the

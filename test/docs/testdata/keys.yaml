@@ -22,6 +22,8 @@ ObserveKubernetes.Exclude: Names to leave out, such as `test-*`.
 ObserveStore.Prefix: The elections are the keys below it.
 ObserveStore.Group: "Group of the elections. Default: the name of the store."
 ObserveZooKeeper.Path: The elections are the latches below it.
+ObserveStore.Exclude: Paths below `prefix` to leave out with all their keys, such as `locks` or `services/*`.
+ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
 ObserveZooKeeper.Exclude: Paths below `path` to leave out with all their znodes, such as `locks` or `test-*`.
 ObserveZooKeeper.Group: "Group of the elections. Default: `zookeeper`."
 ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."

@@ -9,6 +9,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// Up to version 8 the rules know no mutexes, so the observer of ZooKeeper must report a free one as deleted.
+
 // A leader has this property if its kind of lock serves both as a mutex and for elections.
 const (
 	RecipeProperty = "recipe"

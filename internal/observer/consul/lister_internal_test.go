@@ -1,0 +1,30 @@
+package consul
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestFailedListsBackOff(t *testing.T) {
+	overloaded := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTooManyRequests) }))
+	t.Cleanup(overloaded.Close)
+	s, err := NewStore(Options{Servers: []string{overloaded.URL}}, "")
+	require.NoError(t, err)
+	for _, seconds := range []time.Duration{1, 2, 4, 8, 16, 32, 55, 55} {
+		s.lister.next = time.Time{}
+		require.Error(t, s.lister.list(t.Context()).err)
+		require.Equal(t, seconds*time.Second, s.lister.pause)
+	}
+}
+
+// A server that starts gives each session a new lifetime, so that the dead ones end together.
+func TestLapseAfterAStartSeemsNoRelease(t *testing.T) {
+	for age, want := range map[time.Duration]bool{20 * time.Second: false, time.Hour: true} {
+		s := &Store{resumedAt: time.Now().Add(-age)}
+		require.Equal(t, want, s.seemsReleased(t.Context(), session{TTL: "15s"}, "lock", &keyValue{ModifyIndex: 8}, 9))
+	}
+}

@@ -1,0 +1,90 @@
+package observer
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// IsPlain reports whether the journal's rules judge a lock themselves, so that a source only reports what it sees.
+// That changes while the source runs, when an upgrade is finished.
+func (r *Recorder) IsPlain() (is bool) {
+	r.journal.Read(func(v *view.View) { is = feature.PlainObservers.In(v.Rules()) })
+	return is
+}
+
+// NoteHolding records what follows if a lock that may be a mutex still had its holder at a time (rule Mutex).
+func (r *Recorder) NoteHolding(ctx context.Context, key Key, heldAt time.Time) error {
+	last, err := r.loadElectionState(ctx, key)
+	if err != nil || last.session == "" || !r.IsPlain() {
+		return err
+	}
+	use := journal.UseMutex // the view may lack the first term yet, and a repeated note does no harm
+	r.journal.Read(func(v *view.View) {
+		if c := v.Component(key.Group, key.Component); c != nil {
+			if c.Epoch != last.epoch {
+				heldAt = time.Time{}
+			}
+			use = v.Group(key.Group).DueLockUse(c, heldAt)
+		}
+	})
+	if use == "" {
+		return nil
+	}
+	return r.appendLockNote(ctx, key, &journal.Watch{Use: use})
+}
+
+// Exclude ends an election that the source leaves out from now on. Unlike a deletion, that outranks a waiting candidate.
+func (r *Recorder) Exclude(ctx context.Context, key Key, at time.Time) error {
+	if err := r.remove(ctx, key, at, "the election is not observed any more"); err != nil || !r.IsPlain() {
+		return err
+	}
+	return r.appendLockNote(ctx, key, &journal.Watch{Use: journal.UseExcluded})
+}
+
+// recordObstacle records why nobody leads, if that is news.
+func (r *Recorder) recordObstacle(ctx context.Context, e *Election) error {
+	last, err := r.loadElectionState(ctx, e.Key)
+	if err != nil || e.Obstacle == "" || e.Obstacle == last.obstacle || !r.IsPlain() {
+		return err
+	}
+	last.obstacle = e.Obstacle
+	return r.appendLockNote(ctx, e.Key, &journal.Watch{Obstacle: e.Obstacle})
+}
+
+func (r *Recorder) appendLockNote(ctx context.Context, key Key, note *journal.Watch) error {
+	note.Target = r.sourceName + " (lock)" // under the source's own name it would say that the lock is free
+	_, err := r.appendEvents(ctx, key, time.Now(), note)
+	return err
+}
+
+// recordAddress confirms the open term again if its holder has moved.
+func (r *Recorder) recordAddress(ctx context.Context, e *Election) error {
+	last, err := r.loadElectionState(ctx, e.Key)
+	if err != nil || e.Leader.Address == "" || last.hasOtherPublisher || !r.IsPlain() {
+		return err
+	}
+	if err := r.journal.await(ctx, last.epoch+1); err != nil { // the first confirmation
+		return err
+	}
+	_, confirm := newTerm(e.Leader, last.session)
+	var hasMoved bool
+	r.readComponent(e.Key, func(c *view.Component) {
+		if l := c.Leader(); l != nil && l.Session == last.session {
+			hasMoved = l.Address != confirm.Address || !maps.Equal(l.Properties, confirm.Properties)
+			confirm.Candidate, confirm.Attempt = l.Candidate, c.Intent.Sequence // which is above all earlier attempts
+		}
+	})
+	if !hasMoved {
+		return nil
+	}
+	acks, err := r.appendEvents(ctx, e.Key, time.Now(), confirm)
+	if err != nil {
+		return err
+	}
+	return r.journal.await(ctx, acks[0].Sequence)
+}
