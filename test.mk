@@ -45,6 +45,7 @@ test-kube: ## test the module kube with the newest client-go
 
 .PHONY: test-servers
 test-servers: testenv build elector releases java ## run the tests on clusters and real servers
+	@.ci/install servers
 	$(GOTEST) -tags servers -p 2 ./...
 
 # The suites in test/ start journald as a process, into which the race detector of a test can't see.

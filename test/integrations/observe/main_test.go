@@ -1,7 +1,7 @@
-//go:build interop
+//go:build servers || interop
 
-// Package observe_test runs the journald program beside real elections. `make
-// interop` runs its tests, and `make bench` its benchmark.
+// Package observe_test runs the journald program beside real elections. `make test-servers`
+// runs its table of episodes, `make interop` all its tests, and `make bench` its benchmark.
 package observe_test
 
 import (

@@ -1,4 +1,4 @@
-//go:build interop && unix
+//go:build (servers || interop) && unix
 
 package observe_test
 
