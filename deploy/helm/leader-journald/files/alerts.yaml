@@ -1,18 +1,37 @@
 # Alert rules for Prometheus. journald_alerts_active is 1 once a condition has lasted as long as the policy allows, so these
-# rules need no `for`. All instances export the same alerts. The labels namespace and job tell installations apart.
+# rules need no `for`. All instances export the same alerts. The labels namespace and job tell installations apart,
+# and all other labels of a target are passed on, except instance and pod.
 groups:
   - name: journald
     rules:
+      - record: journald:down
+        expr: >-
+          group without (instance, pod) (last_over_time(journald_projector_active[1d]))
+          unless on (namespace, job) journald_projector_active == 1
+      # An outage of journald is no recovery, so its alerts stay open until an instance is active again.
+      - record: journald:alerts_open
+        expr: >-
+          max without (instance, pod) (journald_alerts_active) > 0
+          or (journald:alerts_open and on (namespace, job) journald:down)
       - alert: NoLeader
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="NoLeader"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="NoLeader"})'
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
           description: >-
-            A leader is wanted, but no candidate holds the term and has confirmed its address. `journald describe
-            {{ $labels.group }}/{{ $labels.component }}` lists the reason for each candidate.
+            A leader is wanted, but none works, or each fails soon after its start. `journald check {{ $labels.group }}` has the
+            cause and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }}
+            --reason ...` ends the election.
+      - alert: LeaderUnknown
+        expr: 'max without (name) (journald:alerts_open{name="LeaderUnknown"})'
+        labels: {severity: critical}
+        annotations:
+          summary: "No leader of {{ $labels.group }}{{ with $labels.component }}/{{ . }}{{ end }} is known to work"
+          description: >-
+            An observer can't read its store, which usually takes the leaders with it, or the keys there can't tell.
+            `journald check {{ $labels.group }}` names the elections, and `journald status` has the observer's error.
       - alert: LockAbandoned
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LockAbandoned"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="LockAbandoned"})'
         labels: {severity: warning}
         annotations:
           summary: "The lock of {{ $labels.group }}/{{ $labels.component }} lapsed long ago"
@@ -20,7 +39,7 @@ groups:
             It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
             the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
       - alert: ElectionConflict
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="ElectionConflict"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="ElectionConflict"})'
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} can't be recorded"
@@ -28,15 +47,15 @@ groups:
             An observer has found this lock in a group where journald elects, so its holder is not published. Move the
             managed components, such as those of `journald run`, to another group, and set `election: external` for this one.
       - alert: RunFailed
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="RunFailed"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="RunFailed"})'
         labels: {severity: critical}
         annotations:
-          summary: "The last run of the job {{ $labels.group }}/{{ $labels.component }} has failed"
+          summary: "The job {{ $labels.group }}/{{ $labels.component }} has not done its work"
           description: >-
-            Its command has failed or was not started, or its host was lost during the run. `journald history
-            {{ $labels.group }}/{{ $labels.component }}` shows the host and the exit code. The next successful run ends the alert.
+            A run has failed or hangs, its ticks get no run, or a success is overdue. `journald check {{ $labels.group }}` has
+            the cause and the next command. The next successful run ends the alert.
       - alert: CandidateFailing
-        expr: 'max by (namespace, job, group) (journald_alerts_active{name="CandidateFailing"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="CandidateFailing"})'
         labels: {severity: warning}
         annotations:
           summary: "The terms of a candidate in {{ $labels.group }} keep failing"
@@ -44,7 +63,7 @@ groups:
             It is held down whatever its checks say, and leads only as a trial or if nobody else can. `journald check
             {{ $labels.group }}` names it and its error.
       - alert: GrantedUnconfirmed
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="GrantedUnconfirmed"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="GrantedUnconfirmed"})'
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
@@ -52,7 +71,7 @@ groups:
             It was granted the term, but the targets still show the previous leader. Check the holder's log. `journald
             transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
       - alert: TwoHolders
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="TwoHolders"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
         labels: {severity: critical}
         annotations:
           summary: "Two processes report that they hold the lock of {{ $labels.group }}/{{ $labels.component }}"
@@ -60,7 +79,7 @@ groups:
             Both may be working as the leader. `journald check {{ $labels.group }}` names them. Look at the lock itself,
             and stop the process that has lost it.
       - alert: OverlappingTerms
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="OverlappingTerms"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="OverlappingTerms"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
@@ -68,7 +87,7 @@ groups:
             A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{
             $labels.component }}` names both holders. Make sure that the older one has stopped.
       - alert: LeaderFlapping
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderFlapping"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="LeaderFlapping"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} changes its leader too often"
@@ -77,7 +96,7 @@ groups:
             $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...` suspends
             elections and yields by journald.
       - alert: PublishedDrift
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="PublishedDrift"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="PublishedDrift"})'
         labels: {severity: warning}
         annotations:
           summary: "A target does not show the leader of {{ $labels.group }}/{{ $labels.component }}"
@@ -85,7 +104,7 @@ groups:
             The target has been wrong or unknown for a minute, or others keep changing it. `journald diff {{ $labels.group
             }}` compares its content with the journal.
       - alert: LeaderUnpublished
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderUnpublished"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="LeaderUnpublished"})'
         labels: {severity: critical}
         annotations:
           summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
@@ -95,7 +114,7 @@ groups:
             set onErase: reelect, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component
             }}` shows the holder of the lock, and since when there is no leader.
       - alert: OrderDropped
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="OrderDropped"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="OrderDropped"})'
         labels: {severity: warning}
         annotations:
           summary: "An order for {{ $labels.group }}/{{ $labels.component }} was not carried out"
@@ -103,7 +122,7 @@ groups:
             A transfer had no successor, or an order was not approved in time. `journald check` has the reason. Give the order again
             if it is still needed.
       - alert: YieldIgnored
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldIgnored"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="YieldIgnored"})'
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was told to step down and still leads"
@@ -132,7 +151,7 @@ groups:
             within a minute of a new record. Until then a change of the new records would not be detected. The log of
             the active instance has the reason.
       - alert: RecordParked
-        expr: 'max by (namespace, job, instance) (delta(journald_parked_records[1d])) > 0'
+        expr: 'delta(journald_parked_records[1d]) > 0'
         labels: {severity: warning}
         annotations:
           summary: "The journal contains a record that can't be read"
@@ -142,41 +161,42 @@ groups:
             upgrade this one. Otherwise it was published directly on NATS; the API would have refused it.
       - alert: ProjectorStale
         expr: >-
-          max by (namespace, job) (journald_projector_lag_seconds) > 30
-          or (max by (namespace, job) (last_over_time(journald_projector_active[1d]))
-          unless max by (namespace, job) (journald_projector_active) == 1)
+          journald:down
+          or max without (instance, pod) (journald_projector_lag_seconds) > 30
           or absent_over_time(journald_projector_active[1d])
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The targets fall behind the journal"
+          summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
           description: >-
-            An instance has applied no record for 30 s although there are new ones, or no instance is active.
-            `/readyz?verbose` of each instance has the reason. An installation that is no longer scraped raises this
+            No instance is active, or one has applied no record for 30 s although there are new ones. `journald status` and
+            `/readyz?verbose` of each instance have the reason. An installation that is no longer scraped raises this
             alert for a day, and for good if it was the only one.
       - alert: NoSuccessor
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="NoSuccessor"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and nobody has followed"
           description: >-
-            If the service was uninstalled, its election ends by itself. Otherwise check why its new pods do not start.
+            Unless the service was uninstalled, check why it does not start. Once `journald finish-upgrade` has been run,
+            such a stop pages as NoLeader instead.
       - alert: LeaderUnhealthy
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderUnhealthy"}) > 0'
-        labels: {severity: warning}
+        expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
+        labels: {severity: critical}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and stays"
           description: >-
-            A pause or a forced transfer keeps it in office. `journald why` names the order and the failing check.
+            A pause, a forced transfer or an ignored yield keeps it in office. `journald check {{ $labels.group }}` names the
+            failing check and the next command.
       - alert: StandbyUnfit
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="StandbyUnfit"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="StandbyUnfit"})'
         labels: {severity: warning}
         annotations:
           summary: "A standby in {{ $labels.group }} can't take over"
           description: >-
             It fails its checks, or has died and was not replaced. `journald get candidates` shows the reason.
       - alert: YieldBlocked
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="YieldBlocked"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="YieldBlocked"})'
         labels: {severity: critical}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and can't be replaced"
@@ -184,15 +204,15 @@ groups:
             No other candidate is fit, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
             $labels.component }} --dry-run --reason ...` lists the reason for each candidate.
       - alert: ObserversSilent
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="ObserversSilent"}) > 0'
-        labels: {severity: critical}
+        expr: 'max without (name) (journald:alerts_open{name="ObserversSilent"})'
+        labels: {severity: warning}
         annotations:
           summary: "All agents of {{ $labels.group }} are silent"
           description: >-
             All stopped reporting within one staleAfter, which points to a common cause such as the network or the
             connection to the journal. journald moves no leader for it.
       - alert: LeaderSilent
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="LeaderSilent"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="LeaderSilent"})'
         labels: {severity: critical}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} is silent, and may be dead"
@@ -200,14 +220,14 @@ groups:
             Its regular signs of life have stopped, and nobody else is known to lead. Clients keep its address. Check the
             process, its agent and their connection to journald. If the service is retired, `journald forget` ends the election.
       - alert: AgentSilent
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="AgentSilent"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="AgentSilent"})'
         labels: {severity: warning}
         annotations:
           summary: "The agent of {{ $labels.group }}/{{ $labels.component }}'s leader is silent"
           description: >-
             The leader is seen to hold its lock, but its health is unknown. Check its agent.
       - alert: TargetFailing
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="TargetFailing"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="TargetFailing"})'
         labels: {severity: critical}
         annotations:
           summary: "A target fails to show the leader of {{ $labels.group }}/{{ $labels.component }}"
@@ -216,7 +236,7 @@ groups:
             for a minute. `journald describe {{ $labels.group }}/{{
             $labels.component }}` has the cause.
       - alert: SoleUnhealthy
-        expr: 'max by (namespace, job, group, component) (journald_alerts_active{name="SoleUnhealthy"}) > 0'
+        expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
         labels: {severity: critical}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks"
@@ -224,7 +244,7 @@ groups:
             It was elected because no healthy candidate was available. `journald get candidates {{ $labels.group }} -o
             wide` lists the candidates.
       - alert: JournalFilling
-        expr: max by (namespace, job) (journald_log_bytes) > 0.8 * max by (namespace, job) (journald_log_max_bytes > 0)
+        expr: max without (instance, pod) (journald_log_bytes) > 0.8 * max without (instance, pod) (journald_log_max_bytes > 0)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -233,7 +253,7 @@ groups:
             From 95 % on the API accepts no health reports, from 99 % on no new leader can be elected. Raise nats.maxBytes,
             and restart.
       - alert: JournalFull
-        expr: max by (namespace, job) (journald_log_bytes) + 1024 >= 0.99 * max by (namespace, job) (journald_log_max_bytes > 0)
+        expr: max without (instance, pod) (journald_log_bytes) + 1024 >= 0.99 * max without (instance, pod) (journald_log_max_bytes > 0)
         labels: {severity: critical}
         annotations:
           summary: "The journal is full and refuses changes of leadership"
@@ -241,7 +261,7 @@ groups:
             Leaders go on, but none can be replaced, and the alerts about components may be missing because they can't
             be stored. Raise nats.maxBytes, and restart the instances one at a time.
       - alert: MemberAway
-        expr: min by (namespace, job, member) (journald_member_reachable) == 0
+        expr: min without (instance, pod) (journald_member_reachable) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -251,7 +271,7 @@ groups:
             the network. If its machine is lost, take it out with `journald member remove {{ $labels.member }}` and
             start a new one. `journald status` shows whom each instance hears.
       - alert: CopiesMissing
-        expr: min by (namespace, job, stream) (journald_copies_reachable - journald_copies_wanted) < 0
+        expr: min without (instance, pod) (journald_copies_reachable - journald_copies_wanted) < 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -260,7 +280,7 @@ groups:
             A server with a copy is unreachable, or the copy was never made. `journald status` lists the copies. Bring the
             server back, and in a cluster of three set nats.replicas to 3.
       - alert: CopyBehind
-        expr: max by (namespace, job, stream, server) (journald_copy_lag) > 100
+        expr: max without (instance, pod) (journald_copy_lag) > 100
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -269,7 +289,7 @@ groups:
             It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large
             journal. Otherwise check the disk and the network of this server, and restart no other one meanwhile.
       - alert: StreamLeaderless
-        expr: max by (namespace, job, stream) (journald_stream_has_leader) == 0
+        expr: max without (instance, pod) (journald_stream_has_leader) unless on (namespace, job, stream) journald_stream_has_leader > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -278,7 +298,7 @@ groups:
             Nothing can be written to it until a majority of the servers with its copies run and reach each other.
             `journald status` shows which members are unreachable.
       - alert: LeasesNotRenewable
-        expr: max by (namespace, job) (journald_leases_renewable) == 0
+        expr: max without (instance, pod) (journald_leases_renewable) unless on (namespace, job) journald_leases_renewable > 0
         labels: {severity: critical}
         annotations:
           summary: "No lease can be renewed"
@@ -287,16 +307,18 @@ groups:
             The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
             which members are unreachable.
       - alert: NotObserved
-        expr: max by (namespace, job, observer) (journald_observer_blind) > 0
-        for: 1m
+        expr: >-
+          max without (name) (journald:alerts_open{name="NotObserved"})
+          or (max without (instance, pod) (journald_observer_blind > 0 and journald_observer_blind offset 2m > 0)
+          unless on (namespace, job) journald:alerts_open{name=~"NotObserved|LeaderUnknown"})
         labels: {severity: warning}
         annotations:
-          summary: "The observer {{ $labels.observer }} can't see its elections"
+          summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            Their leaders are not known, and NoLeader is not raised for them meanwhile. Check the observed system, and
-            journald's credentials and rights in it. The log of the active instance has the error.
+            None of them is known to lack a wanted leader, or it has a page of its own. Check the observed system, and
+            journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
-        expr: max by (namespace, job, instance, key) (journald_credentials_unreadable) > 0
+        expr: journald_credentials_unreadable > 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -305,7 +327,7 @@ groups:
             A new certificate or token may not be in use, and a removed one may still be valid. The next start of this
             instance will fail. Its log names the file and the fault.
       - alert: ReceiverFailing
-        expr: max by (namespace, job, receiver) (journald_receiver_failing) > 0
+        expr: max without (instance, pod) (journald_receiver_failing) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -314,7 +336,7 @@ groups:
             Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause,
             and `journald notify test` tries it.
       - alert: ArchiveBehind
-        expr: min by (namespace, job) (journald_archive_lag_seconds) > 60
+        expr: min without (instance, pod) (journald_archive_lag_seconds) unless on (namespace, job) journald_archive_lag_seconds <= 60
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -322,21 +344,10 @@ groups:
           description: >-
             A restore would lose them. The store is unreachable, full or slow: `journald status` has the cause.
       - alert: ArchiveFailing
-        expr: max by (namespace, job) (journald_archive_failing) > 0
+        expr: max without (instance, pod) (journald_archive_failing) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The archive is unreachable or damaged, or retention can't begin"
           description: >-
             New records may have no backup, and retention frees no space. `journald status` has the cause.
-      - alert: StandbyUnhealthy
-        expr: >-
-          max by (namespace, job, group, candidate) (journald_candidate_health) == 0
-          unless max by (namespace, job, group, candidate) (journald_leader_info)
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The standby {{ $labels.candidate }} of {{ $labels.group }} fails its checks"
-          description: >-
-            It is not fit to take over, so the next failure of a leader may become an outage. `journald get candidates
-            {{ $labels.group }} -o wide` names the checks.
