@@ -23,19 +23,33 @@ func (r *Recorder) NoteHolding(ctx context.Context, key Key, heldAt time.Time) e
 	if err != nil || last.session == "" || !r.IsPlain() {
 		return err
 	}
+	use := r.dueLockUse(key, last.epoch, heldAt)
+	if use == "" {
+		return nil
+	}
+	sequence, err := r.appendLockNote(ctx, key, &journal.Watch{Use: use})
+	if err != nil || use != journal.UseMutex || heldAt.IsZero() {
+		return err
+	}
+	// A term from before the upgrade may be long already, and about to end.
+	if err := r.journal.await(ctx, sequence); err != nil || r.dueLockUse(key, last.epoch, heldAt) != journal.UseElection {
+		return err
+	}
+	_, err = r.appendLockNote(ctx, key, &journal.Watch{Use: journal.UseElection})
+	return err
+}
+
+func (r *Recorder) dueLockUse(key Key, epoch uint64, heldAt time.Time) string {
 	use := journal.UseMutex // the view may lack the first term yet, and a repeated note does no harm
 	r.journal.Read(func(v *view.View) {
 		if c := v.Component(key.Group, key.Component); c != nil {
-			if c.Epoch != last.epoch {
+			if c.Epoch != epoch {
 				heldAt = time.Time{}
 			}
 			use = v.Group(key.Group).DueLockUse(c, heldAt)
 		}
 	})
-	if use == "" {
-		return nil
-	}
-	return r.appendLockNote(ctx, key, &journal.Watch{Use: use})
+	return use
 }
 
 // Exclude ends an election that the source leaves out from now on. Unlike a deletion, that outranks a waiting candidate.
@@ -43,7 +57,8 @@ func (r *Recorder) Exclude(ctx context.Context, key Key, at time.Time) error {
 	if err := r.remove(ctx, key, at, "the election is not observed any more"); err != nil || !r.IsPlain() {
 		return err
 	}
-	return r.appendLockNote(ctx, key, &journal.Watch{Use: journal.UseExcluded})
+	_, err := r.appendLockNote(ctx, key, &journal.Watch{Use: journal.UseExcluded})
+	return err
 }
 
 // recordObstacle records why nobody leads, if that is news.
@@ -53,13 +68,17 @@ func (r *Recorder) recordObstacle(ctx context.Context, e *Election) error {
 		return err
 	}
 	last.obstacle = e.Obstacle
-	return r.appendLockNote(ctx, e.Key, &journal.Watch{Obstacle: e.Obstacle})
+	_, err = r.appendLockNote(ctx, e.Key, &journal.Watch{Obstacle: e.Obstacle})
+	return err
 }
 
-func (r *Recorder) appendLockNote(ctx context.Context, key Key, note *journal.Watch) error {
+func (r *Recorder) appendLockNote(ctx context.Context, key Key, note *journal.Watch) (sequence uint64, err error) {
 	note.Target = r.sourceName + " (lock)" // under the source's own name it would say that the lock is free
-	_, err := r.appendEvents(ctx, key, time.Now(), note)
-	return err
+	acks, err := r.appendEvents(ctx, key, time.Now(), note)
+	if err != nil {
+		return 0, err
+	}
+	return acks[0].Sequence, nil
 }
 
 // recordAddress confirms the open term again if its holder has moved.

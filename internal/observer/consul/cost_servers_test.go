@@ -56,7 +56,7 @@ func TestLargePrefixIsDownloadedOnceAMinute(t *testing.T) {
 	j.Run(source(t, address))
 	j.AwaitLeader("consul", "vault", "a")
 
-	promptly := wait.For{AtMost: 5 * time.Second} // on a busy machine
+	promptly := wait.For{AtMost: 20 * time.Second} // long before the next list, also on a busy machine
 	for _, lock := range []string{"vault", "shard-9"} {
 		s.Send(http.MethodDelete, "/v1/kv/apps/"+lock, "")
 		promptly.Until(t, "the loss is seen", func() bool { return j.Leader("consul", lock) == "" })

@@ -69,7 +69,7 @@ func TestWhichFreeLocksAreWanted(t *testing.T) {
 		"a mutex is freed unseen":         {9, func(s *scene) { s.restart(func() { s.free(); s.wait(time.Hour) }) }, view.NotWanted},
 		"an election is":                  {9, func(s *scene) { s.wait(62 * time.Second); s.restart(s.free) }, view.Down},
 		"a mutex from before the upgrade": {8, func(s *scene) { s.j.UseRules(9) }, view.NotWanted},
-		"an election from before it":      {7, func(s *scene) { s.wait(time.Minute); s.j.UseRules(9) }, view.Down},
+		"an election from before it":      {7, func(s *scene) { s.wait(60250 * time.Millisecond); s.j.UseRules(9) }, view.Down},
 		"excluded without an address": {9, func(s *scene) {
 			s.clearOnRevoke()
 			s.wait(time.Minute)

@@ -114,7 +114,7 @@ func (s *stage) wait(d time.Duration) { sleep.For(s.Context(), d) }
 
 func (s *stage) until(what string, holds func() bool) {
 	s.Helper()
-	wait.For{AtMost: 2 * time.Minute, Every: time.Second}.Until(s, what, holds)
+	wait.For{AtMost: timeout, Every: time.Second}.Until(s, what, holds)
 }
 
 // stayDown makes an outage so long that it must page, and can't hide in the tolerance.
