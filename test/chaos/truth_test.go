@@ -41,7 +41,7 @@ func TestTruth(t *testing.T) {
 func compareWithTruth(t *testing.T, size int, life time.Duration) {
 	isolated(t, func() {
 		lockLife, staleAfter, leaderlessAfter = life, life+time.Second, life+2*time.Second
-		longOutage = leaderlessAfter + alertWithin + 3*time.Second
+		longOutage = lockLife + leaderlessAfter + alertWithin + 3*time.Second
 		w := newWorld(t, size)
 		w.play(w.everywhere(crashLeader))
 		w.play(w.everywhere(freezeLeader, stopLeader))

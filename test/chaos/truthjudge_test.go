@@ -131,7 +131,7 @@ func (w *world) judge() {
 	var total counts
 	for _, e := range w.elections {
 		e.read()
-		e.alarming = append(slices.DeleteFunc(e.outages(), e.isOrderly), e.crashLoops()...)
+		e.alarming = append(e.outages(), e.crashLoops()...)
 		for _, h := range e.holdings {
 			fmt.Fprintln(&truth, h.worker.name, h.span)
 		}
@@ -252,17 +252,26 @@ func (e *election) outages() (outages []span) {
 	return outages
 }
 
+// pagesAfter returns the time from the start of an outage to its page. The wait for an observed lock begins at its expiry.
+func (e *election) pagesAfter(outage span) time.Duration {
+	wait := leaderlessAfter + alertWithin + e.w.stalled(outage)
+	if e.store != e.w.journald {
+		wait += lockLife
+	}
+	return wait
+}
+
 // crashLoops returns the times in which failures followed each other so soon that they are one outage for
 // the alert. It ends when a leader has lasted. Of a holding journald may know only the part up to a renewal.
 func (e *election) crashLoops() (loops []span) {
 	settle, outages := min(10*time.Second, leaderlessAfter), e.outages()
 	for i, first := range outages {
-		for j := i + 1; j < len(outages) && !e.isOrderly(first); j++ {
+		for j := i + 1; j < len(outages); j++ {
 			unseen := lockLife/3 + tolerance
 			if e.couldNotKnow(moment(outages[j].from)) {
 				unseen += lastSeenWithin
 			}
-			if e.holdings[j].length() > settle+unseen || e.isOrderly(outages[j]) {
+			if e.holdings[j].length() > settle+unseen {
 				break
 			}
 			loops = append(loops, span{first.from, outages[j].to.Add(settle)})
@@ -284,16 +293,6 @@ func (t *trial) compareCrashes() {
 			t.w.failf("%s: the history lacks the crash at %s", t.election, clock(at))
 		}
 	}
-}
-
-// isFarewell reports whether the last worker was told to stop before or in the outage.
-func (e *election) isFarewell(outage span) bool {
-	return slices.ContainsFunc(e.farewells, outage.widened(tolerance, 0).has)
-}
-
-// isOrderly reports whether journald saw the outage begin with a release that had no successor.
-func (e *election) isOrderly(outage span) bool {
-	return e.isFarewell(outage) && !e.couldNotKnow(moment(outage.from))
 }
 
 // isNamed reports whether a name is that of the worker, or its identity in a Lease.
@@ -358,12 +357,9 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 	works := func(name string) bool {
 		return slices.ContainsFunc(t.holdings, func(h *holding) bool { return h.widened(0, logEvery).meets(near) && h.isNamed(name) })
 	}
-	isFree := t.kinds[0] == "mutex" && outage >= 0 && t.isFarewell(outages[outage])
 
 	if i := slices.IndexFunc(t.gaps, func(n entry) bool { return n.span().has(at) }); i >= 0 {
 		switch gap := t.gaps[i]; {
-		case isFree && t.isOrderly(outages[outage]) && outages[outage].has(near.from) && outages[outage].has(near.to):
-			return "journald has a gap, and the mutex is free"
 		case !at.After(gap.BoundedUntil) && (outage >= 0 || works(t.holderBefore(gap.Since))):
 			t.total.bounded += compareEvery
 		case outage < 0 && !t.followsThaw(span{at, gap.span().to}):
@@ -374,8 +370,6 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 
 	i := slices.IndexFunc(t.terms, func(s shownTerm) bool { return !at.Before(s.Since) && (s.Ended.IsZero() || at.Before(s.Ended)) })
 	switch {
-	case i < 0 && isFree:
-	case i < 0 && t.kinds[0] == "election" && outage >= 0 && t.isFarewell(outages[outage]): // it has ended with its last key
 	case i < 0 && outage >= 0 && (!outages[outage].has(near.from) || !outages[outage].has(near.to)):
 	case i < 0:
 		return "journald has neither a term nor a gap, and " + truth
@@ -459,9 +453,8 @@ func (t *trial) compareReport(report *api.Report, before counts) {
 
 	logged := t.total.leaderless - before.leaderless
 	allowed := hidden + t.total.bounded - before.bounded + t.total.prolonged - before.prolonged + time.Duration(len(t.outages()))*tolerance
-	mayEnd := t.kinds[0] == "mutex" || t.kinds[0] == "election" // the time after an end is no downtime
 	t.w.log.Printf("REPORT %s: compared=%s downtime=%.1fs logged=%.1fs", t.election, t.total.compared-before.compared, got.Downtime, logged.Seconds())
-	if got.Downtime > (logged+allowed).Seconds() || (!mayEnd && got.Downtime < (logged-allowed).Seconds()) {
+	if got.Downtime > (logged+allowed).Seconds() || got.Downtime < (logged-allowed).Seconds() {
 		t.w.failf("%s: the report has a downtime of %.1fs, and the log one of %s", t.election, got.Downtime, logged)
 	}
 }
@@ -493,8 +486,8 @@ func (t *trial) compareTerms() {
 func (t *trial) compareChecks() {
 	blindWithin := lockLife + leaderlessAfter // the time to notice that a store no longer answers
 	for _, outage := range t.outages() {
-		due := outage.widened(-leaderlessAfter-alertWithin-t.w.stalled(outage), -tolerance)
-		if due.length() > 0 && !t.isFarewell(outage) {
+		due := outage.widened(-t.pagesAfter(outage), -tolerance)
+		if due.length() > 0 {
 			t.total.outages++
 			t.demandConcern(due, fmt.Sprint("nobody worked from ", outage), t.mayNotBeDue)
 		}
@@ -527,7 +520,8 @@ func (t *trial) demandConcern(due span, cause string, isExcused func(time.Time) 
 // has prolonged the lock.
 func (t *trial) mayNotBeDue(at time.Time) bool {
 	wait := leaderlessAfter + alertWithin
-	return t.isCatchingUp(at) || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
+	hasJustReturned := slices.ContainsFunc(t.w.journald.away, func(a absence) bool { return span{a.recalled, a.to.Add(wait)}.has(at) })
+	return hasJustReturned || t.isProlonged(at) || t.isProlonged(at.Add(lockLife+tolerance-wait)) || slices.ContainsFunc(t.gaps, func(n entry) bool {
 		return n.AtLeast && moment(n.Since).widened(lockLife, wait).has(at) ||
 			span{n.Since, n.BoundedUntil.Add(alertWithin)}.has(at) // a leader may be killed between its confirmation and its first work
 	})

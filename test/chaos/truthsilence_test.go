@@ -18,7 +18,7 @@ func (t *trial) comparePages() {
 	all, paged := t.w.webhook.about(t.String()), 0
 	for _, outage := range t.outages() {
 		due := span{outage.from, outage.from.Add(staleAfter + pagesWithin)}
-		if !outage.has(due.to) || t.isFarewell(outage) || t.w.journald.wasAway(due) {
+		if !outage.has(due.to) || t.w.journald.wasAway(due) {
 			continue
 		}
 		paged++

@@ -88,7 +88,7 @@ func (t *trial) compareNotifications() {
 	all := t.w.webhook.about(t.String())
 	for _, outage := range t.outages() {
 		due := t.alertDue(outage)
-		if due.IsZero() || t.isFarewell(outage) {
+		if due.IsZero() {
 			continue
 		}
 		t.total.notified++
@@ -114,7 +114,7 @@ func (t *trial) compareNotifications() {
 
 // alertDue returns the first moment by which journald has seen enough of an outage, or zero.
 func (t *trial) alertDue(outage span) time.Time {
-	wait := leaderlessAfter + alertWithin + t.w.stalled(outage)
+	wait := t.pagesAfter(outage)
 	for at := outage.from.Add(wait); at.Before(outage.to.Add(-tolerance)); at = at.Add(compareEvery) {
 		seen := moment(at).widened(wait, 0)
 		isHidden := slices.ContainsFunc(t.unobserved, func(n entry) bool { return n.span().meets(seen) })

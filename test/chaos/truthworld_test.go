@@ -59,7 +59,7 @@ func newWorld(t *testing.T, size int) *world {
 	namespace, unobserved := w.startKubernetes()
 	w.startStores()
 	config := fmt.Sprintf(`
-defaults: {policy: {leaderlessAfter: %s, flapping: 1000}}
+defaults: {policy: {leaderlessAfter: %s, flapping: 1000, health: {holdDown: 1s}}} # or the quick scenes would be one crash loop
 groups:
   - {name: managed, policy: {election: managed, lease: {duration: %s, renewEvery: 1s}}}
   - {name: %s, policy: {lease: {renewEvery: 1s}, health: {staleAfter: %s}}}
@@ -100,6 +100,7 @@ observe:
 	}
 	w.settle()
 	w.await("journald knows all leaders", w.knowsAll)
+	w.pause(time.Minute + alertWithin) // until then the locks in etcd and Consul count as mutexes
 	w.began = time.Now()
 	w.every(700*time.Millisecond, w.runCheck)
 	w.every(0, func() {
@@ -244,7 +245,6 @@ type election struct {
 	thaws     []time.Time
 	crashes   []time.Time // when a working command was told to crash
 	alarming  []span      // the outages and crash loops that may raise an alert; set by the judge
-	farewells []time.Time // when the last worker was told to stop
 }
 
 type contender struct {
@@ -295,9 +295,6 @@ func (e *election) hit(c *contender, a act) {
 		return
 	}
 	e.w.log.Printf("  %s is %s", c.name, a.signal())
-	if a == stopAll {
-		e.farewells = append(e.farewells, time.Now())
-	}
 	if a.signal() == syscall.SIGSTOP {
 		c.frozenAt = time.Now()
 	} else if a.signal() == syscall.SIGKILL {

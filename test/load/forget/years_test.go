@@ -124,8 +124,10 @@ func TestYears(t *testing.T) {
 	meter, err := metrics.New(registry, metrics.MetricsOptions{MaxSeries: 1 << 30})
 	require.NoError(t, err)
 	log := &fastLog{now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), standby: view.New(), records: make(chan []journal.Record, 1024)}
+	defaults := policy.Default()
+	defaults.Optional = "job-*"
 	p, err := projector.New(projector.Config{
-		Instance: "a", Log: log, Lease: log, Logger: logger, Meter: meter, Settings: projector.Settings{Defaults: policy.Default()},
+		Instance: "a", Log: log, Lease: log, Logger: logger, Meter: meter, Settings: projector.Settings{Defaults: defaults},
 		Leaders: bucket.Target, ScanLeaders: bucket.Scan, DropLeader: bucket.Drop,
 		ForgetAfter: func() time.Duration { return 7 * day },
 		Redirect:    func(context.Context) error { return nil },
@@ -153,9 +155,9 @@ func TestYears(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, p.Wait(ctx, acks[len(acks)-1].Sequence))
 
-		candidates, kept := min(today, 7)*jobs, min(today, 8)*jobs // on this clock, an election ends a day after its goodbye
+		candidates, kept := min(today, 7)*jobs, min(today, 14)*jobs // an unused election ends after a week, and is removed after another
 		var got sizes
-		wait.For{Every: 5 * time.Millisecond}.Until(t, fmt.Sprint("only a week is left on day ", today), func() bool {
+		wait.For{Every: 5 * time.Millisecond}.Until(t, fmt.Sprint("only two weeks are left on day ", today), func() bool {
 			info, err := stream.Info(ctx)
 			require.NoError(t, err)
 			got = sizes{Keys: int(info.State.Msgs)}
