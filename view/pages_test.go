@@ -139,7 +139,8 @@ func TestPages(t *testing.T) {
 		{"an ignored yield", aLeads + "health a fail; decide; wait 30s", "led LeaderUnhealthy"},
 		{"the only candidate", "policy managed; join a; health a fail; decide; confirm | wait 30s", "led | led SoleUnhealthy"},
 
-		{"a blind observer", aIsSeen + goesBlind + "wait 89s | wait 1s |" + isBack, "unknown | unknown LeaderUnknown | led"},
+		{"a blind observer", aIsSeen + goesBlind + "wait 89s | wait 1s |" + isBack + "wait 89s | wait 1s", "unknown | unknown LeaderUnknown | led LeaderUnknown | led"},
+		{"finds a new leader", aIsSeen + goesBlind + "wait 90s |" + isBack + lapses + aIsSeen + "wait 5s", "unknown LeaderUnknown | led"},
 		{"finds nobody", aIsSeen + goesBlind + "wait 90s |" + isBack + lapses + "wait 29s | wait 1s; decide; wait 5s", "unknown LeaderUnknown | down LeaderUnknown | down NoLeader"},
 		{"of optional elections", isOptional + aIsSeen + goesBlind + "wait 90s", "unknown NotObserved"},
 		{"keeps a page open", aIsSeen + lapses + "wait 30s |" + goesBlind + "wait 90s", "down NoLeader | unknown NoLeader NotObserved"},

@@ -36,14 +36,27 @@ func (d *decider) pageBlindObserver() {
 	}
 	d.awaitHeartbeat() // a change of an election does not wake the group's rules either
 	switch names, since := g.unprovenElections(); {
-	case names == nil:
+	case names == nil && isOpen && !d.mayShowDeadHolder():
 		d.clearAlert(alertLeaderUnknown, "each wanted election is seen to be led, or has an alert of its own", 0)
-	case !isOpen && d.isPageDue(since):
+	case names != nil && !isOpen && d.isPageDue(since):
 		d.raiseAlert(alertLeaderUnknown, 0, func() string {
-			return fmt.Sprintf("the observer %s has not seen %s since %s, and their store may be down; `journald status` has its error",
+			return fmt.Sprintf("the observer %s has not seen %s since %s, and their store may be down; see `journald status` and the log",
 				g.Unobserved[0].Observer, listNames(names), formatTime(g.Unobserved[0].Since))
 		})
 	}
+}
+
+// mayShowDeadHolder reports whether a term from before an interruption has yet to outlast its session. A store
+// that returns gives each session its full time again, so a lock that is still held proves nothing at first.
+func (d *decider) mayShowDeadHolder() bool {
+	g := d.group
+	var returned time.Time
+	for _, c := range g.Components {
+		if at := g.lastUnobservedTime(c); c.Term != nil && c.Term.Since.Before(at) && c.FromObserver() && g.recordedDemand(c) == wanted {
+			returned = maxTime(returned, at)
+		}
+	}
+	return !d.deadlinePassed(returned.Add(time.Duration(g.Policy.Health.StaleAfter)))
 }
 
 // unprovenElections returns the wanted, observed elections that have neither a known leader nor a page, and their oldest proof.

@@ -175,6 +175,9 @@ func (s *stage) judge(page string) {
 		s.until("the client works", s.works)
 	}
 	s.wait(ordinary)
+	if page == "LeaderUnknown" {
+		s.wait(unknownAfter) // a session that the store has prolonged could still expire
+	}
 	var report api.Report
 	s.ask(&report, "report", s.group)
 	i := slices.IndexFunc(report.Components, func(c api.ComponentReport) bool { return c.Component == s.component })
