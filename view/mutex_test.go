@@ -30,6 +30,8 @@ func TestMutex(t *testing.T) {
 		{"exclude outranks a candidate", "join b heartbeats=true; " + aIsSeen + released + later + "|" + note + "use=excluded", "down NoLeader | not-wanted"},
 	})
 	require.Empty(t, playScript(t, strings.Repeat(taken+released+"wait 5s; decide; ", 20)).web().Alerts)
+	free := playScript(t, taken+released)
+	require.Contains(t, free.group().WhyUnwanted(free.web()), "counts as a mutex")
 	require.True(t, playScript(t, taken+released+later+"decide").web().HasEnded())
 	require.True(t, playScript(t, "policy onRevoke=clear; "+taken+released).web().HasEnded())
 	require.Contains(t, playScript(t, aIsSeen+released+note+"obstacle=stuck; "+later+"decide").web().Alerts[0].Reason, "stuck")

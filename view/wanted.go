@@ -75,6 +75,22 @@ func (g *Group) IsUnwanted(c *Component, now time.Time, live Liveness) bool {
 	return g.has(feature.WantedLeaders) && !d.isWanted()
 }
 
+// WhyUnwanted names the evidence by which a service needs no leader although its election has not ended, or returns "".
+func (g *Group) WhyUnwanted(c *Component) string {
+	switch demand := g.recordedDemand(c); {
+	case !g.has(feature.WantedLeaders), c.IsJob():
+	case demand == idle && c.isMutex():
+		return "a lock counts as a mutex until somebody has held it for a minute"
+	case demand == idle:
+		return "its last holder has finished"
+	case demand == optional:
+		return "the policy marks it as optional"
+	case demand == unused:
+		return "journald has not seen it in use"
+	}
+	return ""
+}
+
 // awaitHeartbeat makes the rules run again soon, since a heartbeat is no record.
 func (d *decider) awaitHeartbeat() {
 	d.reevaluateAt(d.now.Add(time.Duration(d.group.Policy.Lease.RenewEvery)))
@@ -215,7 +231,7 @@ func (d *decider) endUnusedElection() {
 	end := journal.Withdraw{Ends: true}
 	switch demand := g.recordedDemand(c); {
 	case demand == idle && !c.IsJob() && c.Term == nil && d.deadlinePassed(c.need().ChangedAt.Add(time.Duration(g.Policy.LeaderlessAfter))):
-		end.Reason = "its last holder has finished"
+		end.Reason = g.WhyUnwanted(c)
 	case demand == optional && g.forgetAfter != 0 && d.isUnused(c.handoverState().Used) && !d.worksWithoutAgent():
 		end.Reason = "it is optional, and has not been used for " + g.forgetAfter.String()
 	default:

@@ -17,6 +17,8 @@ func (b *answerBuilder) addDowntime() {
 	switch c, d := b.component, b.downtime; {
 	case c.HasEnded():
 		b.addPoint("downtime", nil, "The election ended at %s, and needs no leader.", words.Time(c.Handover.EndedAt))
+	case state == view.NotWanted && b.group.WhyUnwanted(c) != "":
+		b.addPoint("downtime", nil, "No leader is wanted, since %s.", b.group.WhyUnwanted(c))
 	case d == nil, state == view.NotKnown:
 	case d.Until.IsZero():
 		b.addPoint("downtime", nil, "Nobody has led since %s.", words.Time(d.Since))

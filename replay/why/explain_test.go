@@ -71,6 +71,12 @@ func explainCases() []explainCase {
 			"downtime: Nobody has led since 2026-01-01T00:00:00Z.",
 			"shown: Clients get the address jm-1:1.",
 		}},
+		{"optional, and off", "policy: {optional: true}" + withLeader + "  - leave: {candidate: jm-2}\n  - leave: {candidate: jm-1}\n", "", []string{
+			"leader: Nobody leads.",
+			"previous: jm-1 stepped down at 2026-01-01T00:00:00Z.",
+			"downtime: No leader is wanted, since the policy marks it as optional.",
+			"shown: Clients get the address jm-1:1.",
+		}},
 		{"told to yield for its health", withLeader + failingRuns, "", []string{
 			"leader: jm-1 has led since 2026-01-01T00:00:00Z.",
 			"previous: It is the first leader in the journal.",

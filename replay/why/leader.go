@@ -41,7 +41,7 @@ func (b *answerBuilder) addLeader() {
 	case term == nil && b.lastTerm == nil:
 		b.addPoint("leader", nil, "Nobody has led yet%s.", b.observedLeaders())
 	case term == nil && b.component.IsJob():
-		b.addPoint("leader", nil, "Nobody leads. This is a job between two runs.")
+		b.addPoint("leader", nil, "Nobody leads. This is a job, and no run is in progress.")
 		b.addPredecessor()
 	case term == nil:
 		b.addPoint("leader", nil, "Nobody leads.")
