@@ -123,6 +123,9 @@ func (d *decider) updateUnknownLeaderAlert() {
 	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
 	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
 		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason
+		if d.group.has(feature.WantedLeaders) {
+			reason += "; " + d.nextSteps()
+		}
 	}
 	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {
 		return // the lost time of a restore has ended, but the leader is no better known

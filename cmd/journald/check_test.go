@@ -91,6 +91,7 @@ func TestCheckUnknown(t *testing.T) {
 		require.Equal(t, query.CheckUnknown, r.code, "%v: %s%s", args, r.out, r.err)
 		require.NotEmpty(t, r.out+r.err)
 	}
+	require.Contains(t, s.run("check", "demo/web").err, "run `journald check demo`")
 	away := s.run("check", "--server", "http://127.0.0.1:1")
 	require.Equal(t, query.CheckCritical, away.code, away.out)
 	require.Contains(t, away.out, "CRITICAL - journald: can't reach journald at http://127.0.0.1:1")

@@ -180,6 +180,8 @@ func TestExcludeAndPause(t *testing.T) {
 	tried := s.run("transfer", "demo/web", "--reason", "drain", "--dry-run").out
 	require.Regexp(t, `Advice: +--to CANDIDATE --force transfers it all the same\n`, tried)
 	require.Equal(t, 1, strings.Count(tried, "excluded until"), tried)
+	require.Contains(t, s.run("drain", "web-1", "--reason", "update").err, "web-1 stays excluded until `journald include demo web-1 --reason TEXT`")
+	s.must("include", "demo", "web-1", "--reason", "not drained")
 	require.Contains(t, s.must("include", "demo", "web-2", "--reason", "updated"), "applied")
 	again := s.run("include", "demo", "web-2", "--reason", "updated")
 	require.Zero(t, again.code)

@@ -30,7 +30,7 @@ func TestUnobservedElection(t *testing.T) {
 	require.Regexp(t, `kube-system/scheduler +unknown`, s.must("get", "leaders"))
 	check := s.run("check")
 	require.Equal(t, query.CheckWarning, check.code)
-	require.Contains(t, check.out, "NotObserved of kube-system: the leaders of 1 component are not known since ")
+	require.Contains(t, check.out, "NotObserved of kube-system: the leader of 1 component is not known since ")
 	gaps := s.run("replay", "--gaps")
 	require.Equal(t, cli.ExitUnknown, gaps.code)
 	require.Contains(t, gaps.out, "not known: kubernetes was not observed")

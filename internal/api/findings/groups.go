@@ -78,11 +78,11 @@ func (j judge) addUnobserved() {
 	if last == nil || isTold(j.group.Alerts) {
 		return
 	}
-	components := "1 component"
+	subject := "the leader of 1 component is"
 	if count > 1 {
-		components = fmt.Sprint(count, " components")
+		subject = fmt.Sprintf("the leaders of %d components are", count)
 	}
-	says := fmt.Sprintf("the leaders of %s are not known since %s: %s", components, timeText(last.UnobservedSince), last.UnobservedReason)
+	says := fmt.Sprintf("%s not known since %s: %s", subject, timeText(last.UnobservedSince), last.UnobservedReason)
 	j.warn("NotObserved", "", strings.TrimSuffix(says, ": ")).Since = last.UnobservedSince
 }
 

@@ -92,9 +92,19 @@ func (d *drainCommand) drain(ctx context.Context, candidate string) error {
 		}
 	}
 	if err = cmp.Or(err, d.failure, d.printSteps(out)); err != nil || d.dryRun || d.kind == "include" {
+		d.remindOfExclusions()
 		return err
 	}
 	return d.confirmDrained(ctx, candidate)
+}
+
+// remindOfExclusions is for a drain that has failed halfway, since an excluded leader would not return from its next restart.
+func (d *drainCommand) remindOfExclusions() {
+	for _, s := range d.steps {
+		if s.Kind == "exclude" && s.Verdict == view.Applied && !d.dryRun {
+			fmt.Fprintf(d.Err, "%s stays excluded until `journald include %s %[1]s --reason TEXT`.\n", cli.Printable(s.Candidate), s.About)
+		}
+	}
 }
 
 func (d *drainCommand) printSteps(out *cli.Printer) error {

@@ -79,7 +79,11 @@ func newCheck(r *cli.Remote) *cobra.Command {
 			if len(args) > 1 {
 				return unknownResult(fmt.Errorf("%q is one argument too many", args[1]))
 			}
-			return k.run(c.Context(), strings.Join(args, ""))
+			group, component, _ := strings.Cut(strings.Join(args, ""), "/")
+			if component != "" {
+				return unknownResult(fmt.Errorf("check takes a whole group, so run `journald check %s`", cli.Printable(group)))
+			}
+			return k.run(c.Context(), group)
 		},
 	}
 
