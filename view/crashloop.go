@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -72,9 +73,10 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 	} else if c.FromObserver() {
 		name, _, _ = strings.Cut(name, "_") // client-go appends a new id at each start
 	}
-	isRepeated := slices.Contains(s.Holders, name)
+	holders := *cmp.Or(s.Holders, new([]string))
+	isRepeated := slices.Contains(holders, name)
 	if !isRepeated {
-		s.Holders = keepNewest(append(s.Holders, name), maxShortListLength)
+		s.Holders = new(keepNewest(append(holders, name), maxShortListLength))
 	}
 	hasCrashedAtOnce := s.Count > 0 && f.isLapse() && t.workTime() < g.settleTime()
 	if isShort && (report != "" || hasCrashedAtOnce || isRepeated || isRestarted) {

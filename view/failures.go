@@ -21,8 +21,8 @@ type failureSeries struct {
 	Report string    `json:"report,omitzero"` // the last failure in words, unless it was a lapse
 
 	// Older rules set none of these.
-	Began     time.Time       `json:"began,omitzero"` // the start of the first term, if that was short too
-	Holders   []string        `json:"holders,omitempty"`
+	Began     time.Time       `json:"began,omitzero"`   // the start of the first term, if that was short too
+	Holders   *[]string       `json:"holders,omitzero"` // a pointer, since the type was released as comparable
 	Relapses  int             `json:"relapses,omitzero"`
 	Unnoticed policy.Duration `json:"unnoticed,omitzero"` // how long the last stop may have taken to show
 }

@@ -33,7 +33,7 @@ func (g *Group) assumeDemand(c *Component, now time.Time, isImport bool) {
 		if s.IsLoop() {
 			s.Relapses = loopRelapses
 		}
-		s.Since, s.Last, s.Holders = now, now, []string{""}
+		s.Since, s.Last, s.Holders = now, now, &[]string{}
 	}
 	if raised := alertSequence(c.Alerts, alertLeaderSilent); c.Term != nil && raised > c.Term.Epoch {
 		c.Term.mutableNotes().SilencedBy = raised

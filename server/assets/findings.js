@@ -19,7 +19,7 @@ export const observedTarget = (row) => (row.epoch ? undefined : row.targets?.fin
  * Returns the availability of a component, with the finer word beside it.
  * @param {Row} row
  */
-export const stateBadge = ({ availability, state }) => [badge(availability), state !== availability && [" ", h("small", {}, state)]];
+export const stateBadge = ({ availability, state }) => [badge(availability), " ", state !== availability && h("small", {}, state)];
 
 /**
  * Reports whether tables may leave a candidate out, as the command line does.

@@ -120,6 +120,8 @@ operations/security.md:
   Roles: [test/docs.TestSecurity]
 operations/troubleshooting.md:
   Troubleshooting: [test/docs.TestTroubleshooting]
+operations/upgrade.md:
+  The way forward: [cmd/journald.TestFinishUpgrade]
 reference/access-control.md:
   Two teams: [test/docs.TestTwoTeams]
   Verified senders: [test/docs.TestSecurity]
