@@ -134,7 +134,8 @@ func (d *decider) updateCandidateFailingAlert() {
 	var names []string
 	isInUse := func(name string) bool { return !g.isRetired(g.Components[name]) }
 	for _, k := range g.Candidates {
-		if g.hasFailedTerms(k) && (k.Components == nil || slices.ContainsFunc(k.Components, isInUse)) && !d.deadlinePassed(g.forgivenAt(k.Failed)) {
+		if g.hasFailedTerms(k) && (k.Components == nil || slices.ContainsFunc(k.Components, isInUse)) &&
+			!d.deadlinePassed(g.forgivenAt(k.Failed)) {
 			names = append(names, k.Name)
 		}
 	}

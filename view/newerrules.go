@@ -14,7 +14,7 @@ var ErrNewerRules = errors.New("this program is too old for the journal, and can
 // CheckRules returns [ErrNewerRules] if a record is a takeover with newer rules than [Rules].
 func CheckRules(r *journal.Record) error {
 	d, ok := r.Event.Data.(*journal.Takeover)
-	if !ok || r.Err != nil || d.Rules <= Rules {
+	if isNewer := ok && r.Err == nil && d.Rules > Rules; !isNewer {
 		return nil
 	}
 	needs := "a newer journald"

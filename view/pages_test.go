@@ -173,7 +173,7 @@ func TestRestartOfJournaldDoesNotResetASilence(t *testing.T) {
 }
 
 func TestRetentionRemovesOnlyAnOptionalElection(t *testing.T) {
-	for policy, isKept := range map[string]bool{isOptional: false, "policy; ": true} {
+	for isKept, policy := range map[bool]string{false: isOptional, true: "policy; "} {
 		s := playScript(t, "takeover 9 forgetAfter=1h; "+policy+aIsSeen+"revoke end=released by=observer/o; wait 1h; decide; wait 1h; decide")
 		require.Equal(t, isKept, s.web() != nil, policy)
 	}

@@ -40,7 +40,8 @@ func (d *decider) orderInTheWay() string {
 		return ""
 	}
 	slices.Sort(excluded)
-	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason TEXT`", listNames(excluded), g.Name, excluded[0])
+	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason TEXT`",
+		listNames(excluded), g.Name, excluded[0])
 }
 
 // whyNobodyLeads completes the reason of the page NoLeader.
@@ -50,8 +51,8 @@ func (d *decider) whyNobodyLeads() string {
 	switch last := c.LastEndedTerm(); {
 	case cause != "":
 		return cause + "; see `journald why " + d.subject() + "`"
-	case c.handoverState().Failures.IsLoop(), c.vacancy().End == journal.EndFailed, c.Term != nil && c.Term.Ready == "false": // it is named already
-		return d.nextSteps()
+	case c.handoverState().Failures.IsLoop(), c.vacancy().End == journal.EndFailed, c.Term != nil && c.Term.Ready == "false":
+		return d.nextSteps() // the cause is named already
 	case c.Term != nil && !c.Term.Confirmed:
 		cause = c.Term.Candidate + " has won, but has not confirmed"
 	case c.vacancy().Obstacle != "":

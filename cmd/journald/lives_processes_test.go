@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/agent"
@@ -63,7 +62,7 @@ func (l *life) launch(p *pod, main func(context.Context, *life, *pod, *process))
 	link, cutOff := context.WithCancel(l.t.Context())
 	listener, err := network.Listen(link, "127.0.0.1:0")
 	require.NoError(l.t, err)
-	context.AfterFunc(link, func() { assert.NoError(l.t, listener.Close()) })
+	context.AfterFunc(link, func() { _ = listener.Close() })
 	go l.relay(link, listener)
 
 	started := &process{
@@ -160,8 +159,9 @@ func (p *process) run(ctx context.Context, l *life, of *pod, flags ...string) {
 	c := run.Simulate(remote, p)
 	c.SilenceErrors, c.SilenceUsage = true, true
 	c.SetArgs(append(flags, l.subject(), "--name", of.name, "--", "work"))
-	err := c.ExecuteContext(ctx)
-	assert.NotEqual(l.t, cli.ExitUsage, cli.ExitCode(ctx, err), "%v", err)
+	if err := c.ExecuteContext(ctx); cli.ExitCode(ctx, err) == cli.ExitUsage {
+		l.t.Errorf("run refuses its flags: %v", err)
+	}
 }
 
 func mainOfAgent(ctx context.Context, l *life, p *pod, own *process) {
@@ -170,10 +170,11 @@ func mainOfAgent(ctx context.Context, l *life, p *pod, own *process) {
 	}
 	logger := slog.New(slog.DiscardHandler)
 	connection, err := client.Open(ctx, client.Options{Server: own.server, Group: l.group, Logger: logger})
-	if !assert.NoError(l.t, err) {
+	if err != nil {
+		l.t.Errorf("the agent of %s has no client: %v", l.group, err)
 		return
 	}
-	defer connection.Close()
+	defer func() { _ = connection.Close() }()
 	check := health.Check{Name: "database", Period: interval * time.Second, Deadline: time.Second, Probe: func(context.Context) error {
 		if p.isSick.Load() {
 			return errors.New("it is down")
@@ -190,8 +191,10 @@ func mainOfAgent(ctx context.Context, l *life, p *pod, own *process) {
 		OnGranted: func(context.Context, agent.Notice) error { own.works.Store(true); return nil },
 		OnRevoked: func(context.Context, agent.Notice) error { own.works.Store(false); return nil },
 	})
-	if assert.NoError(l.t, err) {
+	if err == nil {
 		err = a.Run(ctx)
-		assert.Error(l.t, ctx.Err(), "the agent of %s has ended by itself: %v", l.group, err)
+	}
+	if ctx.Err() == nil {
+		l.t.Errorf("the agent of %s has ended by itself: %v", l.group, err)
 	}
 }

@@ -26,7 +26,7 @@ const (
 	noticedWithin   = staleAfter + 4*interval
 )
 
-func inSeconds(n time.Duration) policy.Duration { return policy.Duration(n * time.Second) }
+func inSeconds(n int) policy.Duration { return policy.Duration(time.Duration(n) * time.Second) }
 
 func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 

@@ -311,8 +311,8 @@ type CandidateRow struct {
 }
 
 // HasDeparted reports whether tables may leave the candidate out: it takes no part, holds no term, and no order names it.
-func (k *CandidateRow) HasDeparted() bool {
-	return !k.Joined && !k.Excluded && len(k.LedComponents) == 0
+func (c *CandidateRow) HasDeparted() bool {
+	return !c.Joined && !c.Excluded && len(c.LedComponents) == 0
 }
 
 // Living returns the candidates that have not departed, and the number of the others.

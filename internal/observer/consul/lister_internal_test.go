@@ -14,10 +14,10 @@ func TestFailedListsBackOff(t *testing.T) {
 	t.Cleanup(overloaded.Close)
 	s, err := NewStore(Options{Servers: []string{overloaded.URL}}, "")
 	require.NoError(t, err)
-	for _, seconds := range []time.Duration{1, 2, 4, 8, 16, 32, 55, 55} {
+	for _, seconds := range []int{1, 2, 4, 8, 16, 32, 55, 55} {
 		s.lister.next = time.Time{}
 		require.Error(t, s.lister.list(t.Context()).err)
-		require.Equal(t, seconds*time.Second, s.lister.pause)
+		require.Equal(t, time.Duration(seconds)*time.Second, s.lister.pause)
 	}
 }
 

@@ -287,18 +287,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.pausedUntil = time.Time{}
 	case *journal.Alert:
 		m.alertsOf(e.Component)[d.Name] = m.sequence
-		m.noteSilenceAlert(c, d)
-		if d.Name == "CandidateFailing" {
-			m.alertedNames = m.failingNames()
-		}
-		if !d.Renewed.IsZero() {
-			c.noteLapse(d.Renewed)
-			c.term.hasLapsed, c.loss = true, loss{isLapse: true, isAlerted: true, isUnmeasured: d.End == journal.EndUnmeasured}
-		}
-		if d.Name == "YieldIgnored" { // it does not count for maxYields
-			c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)
-			c.futileYields = slices.DeleteFunc(c.futileYields, c.term.yield.at.Equal)
-		}
+		m.noteAlert(c, d)
 	case *journal.Clear:
 		delete(m.alertsOf(e.Component), d.Name)
 		if d.Led {
@@ -309,6 +298,22 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		}
 	}
 	return "applied"
+}
+
+// noteAlert takes what an alert says beyond being raised.
+func (m *Model) noteAlert(c *component, d *journal.Alert) {
+	m.noteSilenceAlert(c, d)
+	if d.Name == "CandidateFailing" {
+		m.alertedNames = m.failingNames()
+	}
+	if !d.Renewed.IsZero() {
+		c.noteLapse(d.Renewed)
+		c.term.hasLapsed, c.loss = true, loss{isLapse: true, isAlerted: true, isUnmeasured: d.End == journal.EndUnmeasured}
+	}
+	if d.Name == "YieldIgnored" { // it does not count for maxYields
+		c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)
+		c.futileYields = slices.DeleteFunc(c.futileYields, c.term.yield.at.Equal)
+	}
 }
 
 // takeOver handles a new acting instance of journald. It has not seen the

@@ -58,11 +58,13 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 		return m.worksWithoutAgent(c)
 	}
 	// An instance that has just taken over needs one lease to learn whether the holder is alive.
-	k, isUnproven := m.candidate(t.Candidate), (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
+	k := m.candidate(t.Candidate)
+	isUnproven := (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
 	if m.isManaged() && (isUnproven || !m.leaseEnd(t).IsZero() || k.process() != t.Process) {
 		return false
 	}
-	hasNoChecks := len(k.checks) == 0 && (k.incarnation == "" || m.hasElapsed(latestTime(t.workingSince, k.startedAt), m.policy.Health.StaleAfter))
+	hasNoChecks := len(k.checks) == 0 &&
+		(k.incarnation == "" || m.hasElapsed(latestTime(t.workingSince, k.startedAt), m.policy.Health.StaleAfter))
 	isHealthy := !m.isFailing(k) && !k.lastHealthRunFailed() && (k.health == "pass" || !c.hasHealthPage() || hasNoChecks)
 	return isHealthy && !m.isLeaderSilent(c) && m.hasPassedTrial(c)
 }

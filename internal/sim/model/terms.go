@@ -37,22 +37,8 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	c.overlappingTerms, c.unreleasedTerms = slices.DeleteFunc(c.overlappingTerms, isEarlier), slices.DeleteFunc(c.unreleasedTerms, isEarlier)
 
 	k := m.candidate(d.Candidate)
-	if old := c.term; old != nil {
-		// The old leader may not know that it was replaced (rule Supersede).
-		wasSilent := old.silence != nil && m.isLed(c)
-		if wasSilent {
-			c.noteLapse(old.silentSince)
-			m.addFailure(c, failure{term: old})
-		}
-		m.endTerm(c, "superseded")
-		if old.Candidate != d.Candidate {
-			if d.Follows != old.session && d.Follows != journal.AnySession && !wasSilent {
-				c.overlappingTerms = append(c.overlappingTerms, old)
-			}
-			if !old.released {
-				c.unreleasedTerms = append(c.unreleasedTerms, old)
-			}
-		}
+	if c.term != nil {
+		m.supersede(c, d)
 	}
 
 	t := &term{
@@ -118,15 +104,23 @@ func (c *component) forcedSuccessor() string {
 	return ""
 }
 
-// epoch returns the epoch of the newest term, or 0 if there has been none.
-func (c *component) epoch() uint64 {
-	switch {
-	case c.term != nil:
-		return c.term.epoch
-	case c.lastEndedTerm != nil:
-		return c.lastEndedTerm.epoch
+// supersede ends the open term, whose holder may not know that it was replaced (rule Supersede).
+func (m *Model) supersede(c *component, d *journal.Grant) {
+	old := c.term
+	wasSilent := old.silence != nil && m.isLed(c)
+	if wasSilent {
+		c.noteLapse(old.silentSince)
+		m.addFailure(c, failure{term: old})
 	}
-	return 0
+	m.endTerm(c, "superseded")
+	if old.Candidate != d.Candidate {
+		if d.Follows != old.session && d.Follows != journal.AnySession && !wasSilent {
+			c.overlappingTerms = append(c.overlappingTerms, old)
+		}
+		if !old.released {
+			c.unreleasedTerms = append(c.unreleasedTerms, old)
+		}
+	}
 }
 
 // endTerm closes the open term. A holder that was told to yield, or that failed

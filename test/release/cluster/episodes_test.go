@@ -10,7 +10,6 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
@@ -137,9 +136,9 @@ func testEpisodes(t *testing.T) {
 
 	t.Log(i.Run("journald report; journald status || true"))
 	for _, e := range episodes {
-		assert.Equal(t, e.pages, p.of(e.Name), i.Run("journald get events "+e.Name))
+		require.Equal(t, e.pages, p.of(e.Name), i.Run("journald get events "+e.Name))
 		_, err := i.Try("journald check " + e.Name)
-		assert.Equal(t, e.pages == "NoLeader", err != nil, "check of %s: %v", e.Name, err)
+		require.Equal(t, e.pages == "NoLeader", err != nil, "check of %s: %v", e.Name, err)
 	}
 	i.Run("kubectl -n managed-at-zero get configmap leader-work") // a client may mount it
 	i.Run("journald forget deleted-namespace/work --reason test") // until then its Lease counts as missing

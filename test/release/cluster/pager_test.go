@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -35,7 +34,9 @@ func newPager(t *testing.T) *pager {
 		var message struct {
 			Data struct{ Notifications []notification }
 		}
-		assert.NoError(t, json.NewDecoder(r.Body).Decode(&message))
+		if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+			t.Errorf("the pager can't read a message: %v", err)
+		}
 		for _, n := range message.Data.Notifications {
 			if n.Severity == "critical" {
 				t.Log(n.Group, n.Text)

@@ -52,7 +52,7 @@ func awaitCopies(ctx context.Context, servers []string, timeout time.Duration) (
 			failures[i] = err
 		}
 	}
-	return 0, errors.Join(append(failures, context.Cause(ctx))...)
+	return 0, errors.Join(errors.Join(failures...), context.Cause(ctx))
 }
 
 func readCopies(ctx context.Context, client *http.Client, server string) (int, error) {
