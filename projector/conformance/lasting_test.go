@@ -80,13 +80,13 @@ func TestNightInKubernetes(t *testing.T) {
 	})
 }
 
-// impatient pages soon after a stop.
+// impatient pages soon after a stop, and clears the address, so that the objects are empty for the night.
 type impatient struct{ backend }
 
 func (b impatient) configure(c *config.Config) {
 	b.backend.configure(c)
 	p := &c.Groups[0].Policy
-	p.LeaderlessAfter = policy.Duration(2 * time.Second)
+	p.LeaderlessAfter, p.OnRevoke = policy.Duration(2*time.Second), policy.Clear
 	p.Health.StaleAfter, p.Health.Period, p.Lease.RenewEvery = policy.Duration(2*time.Second), policy.Duration(time.Second), policy.Duration(time.Second/2)
 }
 
