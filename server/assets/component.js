@@ -164,7 +164,8 @@ function facts(row, { terms }) {
   const previous = terms.find((term) => term.ended);
   const since = row.since ?? previous?.ended;
   return h("dl", { class: "facts card" },
-    fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")), " ", stateBadge(row),
+    fact("State", stateBadge(row)),
+    fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")),
       row.epoch && h("small", {}, "epoch ", h("a", { href: recordLink(row.epoch) }, row.epoch))),
     row.candidate && fact("Health", healthBadge(row)),
     since && fact("For", age(since), h("small", {}, "since ", exact(Date.parse(since)))),

@@ -61,7 +61,7 @@ await step(page, "problems come first", async () => {
   assert.match(await page.locator("time").first().getAttribute("title"), /\d\d:\d\d:\d\d UTC/);
   await has("2 with a leader", page.locator('.group[data-key="shop"]'));
   const sick = page.getByRole("row", { name: /^overlord/ });
-  await has("confirmed", sick.locator('[data-label="State"]'));
+  await has("led", sick.locator('[data-label="State"]'));
   await has("unhealthy", sick.locator('[data-label="Health"]'));
   assert.doesNotMatch(await page.locator("main").innerText(), /\dT\d\d:/, "alerts have the page's form of time");
   await has("nobody", region("Recent failovers").getByRole("row", { name: "payments/ledger" }));
@@ -329,7 +329,7 @@ await step(page, "the report has the worst first, and leads to the outage", asyn
   const first = region("Components").locator("tbody tr").first();
   await has(`${worst.group}/${worst.component}`, first);
   await check(page, "report");
-  assert.match(await runCommands(), new RegExp(`CAUSES\\n${worst.group}/${worst.component} `));
+  assert.match(await runCommands(), new RegExp(`UNHEALTHY\\n${worst.group}/${worst.component} `));
   assert.match(await (await fetch(server + (await link("Download as CSV").getAttribute("href")).slice(1))).text(), /^group,component,/);
 
   await button("Last 30 days").click();
