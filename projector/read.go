@@ -153,6 +153,22 @@ func (p *Projector) LeaseUsed(group, component string) float64 {
 	return float64(used) / float64(max(time.Duration(g.Policy.Lease.Duration), last.lease))
 }
 
+// IsRenewing reports whether the holder of a component may be alive by its heartbeats, which a standby knows too.
+// A grant starts a new lease even for a candidate that has just died, so that lease counts only from the confirmation.
+func (p *Projector) IsRenewing(group, component string) bool {
+	if p.LeaseUsed(group, component) >= 1 {
+		return false
+	}
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	g, c := p.core.View().Group(group), p.core.View().Component(group, component)
+	if c == nil || c.Term == nil || c.Term.Confirmed || g.Policy.Election != policy.Managed {
+		return true
+	}
+	heard := p.core.lapses.proofOf(g.Reporter(c.Term)).heardAt
+	return heard.IsZero() || time.Since(heard) < time.Duration(g.Policy.Lease.Duration)
+}
+
 // AbsentOldClients returns the candidates, as group/name, that may fold their group themselves
 // as released clients over NATS do, and whose heartbeats have been missing for less than patience.
 func (p *Projector) AbsentOldClients(patience time.Duration) (names []string) {

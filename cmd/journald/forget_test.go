@@ -3,6 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -63,6 +66,39 @@ func TestServerRefusesToEndAnElectionUnderItsLeader(t *testing.T) {
 		require.Contains(t, r.try(endsJob).err, "a may still lead shop/job-1")
 		r.play("b leads shop/dispatcher 2; " + endsJob)
 	})
+}
+
+func TestForgetBeforeThePageOfAKilledService(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r, p := newRegistry(t), policy.Default()
+		p.Election = policy.Managed
+		r.addGroup("shop", "web", p)
+		r.play("restart; b publish join shop candidate=b incarnation=1 components=api; b publish leave shop candidate=b incarnation=1")
+		r.play("%s; wait 5s", agentJoins)
+		r.campaignOnce("b")
+		require.Contains(t, r.try("alice forget shop --all").err, "a leads shop/web")
+		require.Contains(t, r.try("alice get leaders").out, "shop/api", "a refusal ends nothing")
+
+		r.play("wait 17s") // b has won by its last lease, and that has run out too
+		require.Regexp(t, `shop/web +granted +b `, r.try("alice get leaders").out)
+		r.play("alice forget shop --all; wait 1m")
+		require.Empty(t, r.alerts("shop", "web"))
+	})
+}
+
+// campaignOnce joins shop/web, and sends a single heartbeat.
+func (r *registry) campaignOnce(name string) {
+	token, err := os.ReadFile(filepath.Join(r.dir, name))
+	require.NoError(r.t, err)
+	url := "http://" + r.journald.Address() + "/v1/groups/shop/components/web/campaign"
+	body := fmt.Sprintf(`{"candidate": %q, "incarnation": "2", "address": "x:80", "waitMs": 0}`, name)
+	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodPost, url, strings.NewReader(body))
+	require.NoError(r.t, err)
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(r.t, err)
+	require.NoError(r.t, response.Body.Close())
+	require.Equal(r.t, http.StatusOK, response.StatusCode)
 }
 
 // Rule Republish.

@@ -148,7 +148,7 @@ func shownIn(object *sim.Target, component string) string {
 	return "no object"
 }
 
-// quickPolicy ends an election a minute after a goodbye.
+// quickPolicy notices a silence within seconds.
 func quickPolicy(approvals ...string) policy.Policy {
 	p := policy.Default()
 	p.Health.StaleAfter, p.Lease.RenewEvery, p.Approvals.Orders = policy.Duration(6*time.Second), policy.Duration(time.Second), approvals

@@ -48,7 +48,7 @@ func (s *Service) withdrawalRefusal(e *journal.Event, earlier []journal.Event) (
 	if d == nil {
 		return ""
 	}
-	isRenewing := s.opts.Projector.LeaseUsed(e.Group, e.Component) < 1 // a standby knows that too
+	isRenewing := s.opts.Projector.IsRenewing(e.Group, e.Component)
 	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
 		g, c := v.Group(e.Group), v.Component(e.Group, e.Component)
 		switch {

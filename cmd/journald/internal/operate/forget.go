@@ -79,8 +79,8 @@ func forgetEach(ctx context.Context, r *cli.Remote, group, component string, for
 		return err
 	}
 	for i := range rows {
-		// The server judges the holder of an overdue grant, which may have died.
-		if state := rows[i].State(); state == "confirmed" || (state == "granted" && !rows[i].Overdue) {
+		// Only the server knows whether the holder of a grant has died. One without the field Detail does not judge that.
+		if state := rows[i].State(); state == "confirmed" || (state == "granted" && !rows[i].Overdue && rows[i].Detail == "") {
 			why := ending.StillLeads(rows[i].Candidate, group+"/"+rows[i].Component, rows[i].Session)
 			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf("nothing was stored: %s", cli.Printable(why))}
 		}
@@ -116,7 +116,11 @@ func forgetTheRest(ctx context.Context, r *cli.Remote, group string, rows []api.
 			return err
 		}
 		if !isDone && !slices.ContainsFunc(waiting, func(p api.PendingOrder) bool { return p.Component == rows[i].Component }) {
-			rest = append(rest, rows[i])
+			if rows[i].State() == "granted" { // a refusal should come before anything is ended
+				rest = slices.Insert(rest, 0, rows[i])
+			} else {
+				rest = append(rest, rows[i])
+			}
 		}
 	}
 	switch {
