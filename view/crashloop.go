@@ -59,6 +59,9 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 	if t.Began == 0 && report == "" {
 		return // the gap before it has simply gone on
 	}
+	if h.Failures != nil && h.Failures.Epoch == t.Epoch {
+		return // it has stopped once before, and its agent has returned
+	}
 	isShort := g.isShort(c, stopped)
 	if h.Failures == nil || !isShort || c.IsJob() || c.need().IsFinished || (c.lossPage() == nil && g.wasBlindSince(c, h.Failures.Last)) {
 		h.Failures = &failureSeries{Since: stopped}

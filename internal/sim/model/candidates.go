@@ -126,7 +126,7 @@ func (m *Model) join(d *journal.Join) string {
 	for _, name := range d.Components {
 		m.component(name).reopen()
 	}
-	if k.joinSequence == 0 || (k.absence.Departed && k.absence.silence.sequence > k.lastReportSequence) {
+	if k.joinSequence == 0 || k.absence.Departed {
 		k.joinedAt = m.now
 	}
 	m.resumeTerms(k)
@@ -185,7 +185,7 @@ func (k *candidate) noteReport(m *Model) {
 	if !m.anyOpenTerm(func(t *term) bool { return t.Process == p && !t.released }) {
 		m.lastContact[p] = m.now
 	}
-	k.lastReportSequence = m.sequence
+	k.lastReportSequence, k.absence = m.sequence, absence{}
 	m.lastReport[p] = m.now
 }
 

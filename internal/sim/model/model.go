@@ -252,6 +252,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		return m.applyHealthRun(d)
 	case *journal.Stale:
 		m.candidates[d.Candidate].fallSilent(m.now)
+		m.noteStale(d)
 	case *journal.Yield:
 		m.yield(c, d)
 	case *journal.Hold:

@@ -141,6 +141,13 @@ func (m *Model) noteAbsence(d *journal.Absence) {
 	}
 }
 
+// noteStale begins an absence without a note, unless one goes on.
+func (m *Model) noteStale(d *journal.Stale) {
+	if k := m.candidates[d.Candidate]; k.absence.Since.IsZero() {
+		m.noteAbsence(&journal.Absence{Candidate: d.Candidate, Incarnation: d.Incarnation, Since: d.Since})
+	}
+}
+
 // isLongAbsent reports whether the new lease that a takeover gives does not make a candidate eligible.
 func (m *Model) isLongAbsent(k *candidate) bool {
 	a := &k.absence

@@ -181,7 +181,7 @@ func (m *Model) confirm(c *component, d *journal.Confirm) string {
 	}
 
 	if !granted.confirmed && !granted.hasLapsed && (m.isHeld(granted) || (!m.isManaged() && granted.stoppedAt.IsZero())) {
-		granted.workingSince = m.now
+		granted.workingSince, c.loss.isOrderly = m.now, false
 	}
 	if k := m.candidate(d.Candidate); !granted.confirmed && granted.yield == nil && k.health != "fail" && !k.lastHealthRunFailed() {
 		c.futileYields = nil
