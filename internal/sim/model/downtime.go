@@ -100,9 +100,13 @@ func earliestTime(a, b time.Time) time.Time {
 	return a
 }
 
-// awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald.
+// awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald,
+// or that only its own grant has shown.
 func (m *Model) awaitsFirstConfirm(c *component) bool {
 	t := c.term
+	if t != nil && !t.confirmed && t.epoch == c.lateGapBy && m.now.Sub(t.beganAt) < 2*time.Second {
+		return true
+	}
 	return t != nil && m.isManaged() && !t.confirmed && m.overdueSince(c).Before(m.takeoverAt) &&
 		m.now.Sub(earliestTime(t.beganAt, m.takeoverAt.Add(time.Duration(m.policy.LeaderlessAfter)))) < 2*time.Second
 }

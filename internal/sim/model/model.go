@@ -88,6 +88,7 @@ type component struct {
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	usedAt           time.Time
 	leaderlessSince  time.Time
+	lateGapBy        uint64 // the grant that has shown that a silent leader was gone
 	loss             loss
 	illness          illness
 	isContended      bool

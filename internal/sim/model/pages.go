@@ -60,7 +60,7 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	// An instance that has just taken over needs one lease to learn whether the holder is alive.
 	k := m.candidate(t.Candidate)
 	isUnproven := (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
-	if m.isManaged() && (isUnproven || !m.leaseEnd(t).IsZero() || k.process() != t.Process) {
+	if m.isManaged() && (isUnproven || m.hasLeaseExpired(t) || k.process() != t.Process) {
 		return false
 	}
 	hasNoChecks := len(k.checks) == 0 &&

@@ -110,6 +110,7 @@ func (m *Model) supersede(c *component, d *journal.Grant) {
 	wasSilent := old.silence != nil && m.isLed(c)
 	if wasSilent {
 		c.noteLapse(old.silentSince)
+		c.lateGapBy = m.sequence
 		m.addFailure(c, failure{term: old})
 	}
 	m.endTerm(c, "superseded")
