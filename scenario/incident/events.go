@@ -69,7 +69,7 @@ func (t *translator) termOrOrderArguments(r *journal.Record, o yamlMap, session 
 	case *journal.Release:
 		return append(o, yamlField{"session", session}).addIfSet("reason", d.Reason), true
 	case *journal.Withdraw:
-		return o.addIfSet("session", session).addIfSet("reason", d.Reason), true
+		return o.addIfSet("session", session).addIfSet("reason", d.Reason).addIfSet("ends", d.Ends), true
 	case *journal.Retry:
 		return append(o,
 			yamlField{"session", session},
