@@ -120,7 +120,8 @@ func (l *leaseTracker) watchStarted() {
 	l.trackingRestarted = true
 	clear(l.heartbeats)
 
-	for _, leases := range l.leases {
+	for key, leases := range l.leases {
+		l.view.Requeue(key.group, key.name) // the rules count a leader's silence on from its last proof
 		for _, lease := range leases {
 			lease.renewedAt, lease.lastSeen, lease.fence = justNow, justNow, leaseFence{}
 			lease.ownsHeartbeatKey, lease.heardAtSequence = false, 0

@@ -1050,3 +1050,30 @@ func TestTakeoverEndsNoAlert(t *testing.T) {
 	require.NotContains(t, h.kinds(before), "clear")
 	require.NotContains(t, h.kinds(before), "alert")
 }
+
+// The restart of a member that stands by can make the watch repeat a frozen leader's last heartbeat.
+func TestNewWatchIsNoSignOfLife(t *testing.T) {
+	for page, c := range map[string]struct {
+		failures     int
+		frozen, then time.Duration
+	}{"LeaderSilent": {0, 75 * time.Second, 31 * time.Second}, "NoLeader": {4, 35 * time.Second, 14 * time.Second}} {
+		h, core := newHeartbeatHarness(t, policy.External)
+		core.proven = core.lapses.provenUntil
+		h.report("", &journal.Join{Candidate: "k1", Incarnation: "1", Components: []string{"rest"}, Heartbeats: true})
+		for term := range c.failures + 1 {
+			h.report("rest", &journal.Grant{Candidate: "k1", Session: fmt.Sprint(term)})
+			h.confirmTerm(core)
+			for range 3 {
+				h.advance(5 * time.Second)
+				h.renew("k1")
+			}
+			if term < c.failures {
+				h.report("rest", &journal.Revoke{Session: fmt.Sprint(term), Reason: "failed"})
+			}
+		}
+		h.advance(c.frozen)
+		h.startWatch(core)
+		h.advance(c.then)
+		require.Contains(t, fmt.Sprint(core.View().Component("g", "rest").Alerts), page)
+	}
+}

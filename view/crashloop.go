@@ -129,7 +129,8 @@ func (d *decider) hasPassedTrial() bool {
 	if !d.deadlinePassed(end.Add(time.Duration(s.Unnoticed))) {
 		return false
 	}
-	if k := g.Candidates[c.Term.Candidate]; k != nil && g.Policy.Election != policy.Managed && !g.isSeenInLock(c) && !d.isAlive(k) {
+	k := g.Candidates[c.Term.Candidate]
+	if k != nil && g.Policy.Election != policy.Managed && !g.isSeenInLock(c) && (!d.isAlive(k) || !d.signBeforeListening().IsZero()) {
 		d.awaitHeartbeat()
 		return false
 	}

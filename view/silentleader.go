@@ -165,30 +165,37 @@ func (d *decider) isLeaderSilent() bool {
 		return false
 	case t.notes().SilencedBy != 0:
 		return !g.isSeenInLock(c) && !d.wasHeardSince(g.Reporter(t), t.Notes.SilencedBy)
-	case !d.isSilent(g.Reporter(t)) && !d.wasSilentBeforeTakeover(), g.isSeenInLock(c), d.hasLeaseRunOut():
+	case !d.isSilent(g.Reporter(t)) && !d.hasStayedSilent(), g.isSeenInLock(c), d.hasLeaseRunOut():
 		return false
 	}
 	return g.expectsSigns(t, d.liveness) && d.deadlinePassed(g.lastSeenInLock(c).Add(time.Duration(g.Policy.Health.StaleAfter)))
 }
 
-// wasSilentBeforeTakeover counts an external leader's silence from a sign that an earlier instance has heard.
-func (d *decider) wasSilentBeforeTakeover() bool {
-	g, live, staleAfter := d.group, &d.liveness, time.Duration(d.group.Policy.Health.StaleAfter)
-	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.ResumedAt) > 2*staleAfter {
-		return false
+// listensSince returns the time at which the count of all silences has begun anew. A takeover does that,
+// and so does the restart of any member that has served the watch of the heartbeats.
+func (l Liveness) listensSince() time.Time { return maxTime(l.ResumedAt, l.Since) }
+
+// signBeforeListening returns the last sign of an external leader that has not been heard since then, or zero.
+func (d *decider) signBeforeListening() time.Time {
+	g, live := d.group, &d.liveness
+	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.listensSince()) > 2*time.Duration(staleAfter(g)) {
+		return time.Time{}
 	}
-	var sign time.Time
+	sign := g.LastRepeat(d.component)
 	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
 		sign = live.Proven(k.holderKey(g))
-	} else {
-		sign = g.LastRepeat(d.component)
 	}
-	if sign.IsZero() {
-		return false
+	if last := maxTime(sign, g.lastRecordedSign(d.component)); !sign.IsZero() && last.Before(live.listensSince()) {
+		return last
 	}
-	sign = maxTime(sign, g.lastRecordedSign(d.component))
-	grace := max(g.Policy.LeaderlessAfter, g.Policy.Lease.Duration)
-	return sign.Before(live.ResumedAt) && d.deadlinePassed(maxTime(sign.Add(staleAfter), live.ResumedAt.Add(time.Duration(grace))))
+	return time.Time{}
+}
+
+// hasStayedSilent counts a leader's silence from that sign, once it has had time to be heard.
+func (d *decider) hasStayedSilent() bool {
+	p, sign := &d.group.Policy, d.signBeforeListening()
+	grace := d.liveness.listensSince().Add(time.Duration(max(p.LeaderlessAfter, p.Lease.Duration)))
+	return !sign.IsZero() && d.deadlinePassed(maxTime(sign.Add(time.Duration(p.Health.StaleAfter)), grace))
 }
 
 // workloadReadWithin is the time in which a silence is noted, and an observer then reads the workload.
