@@ -1075,5 +1075,7 @@ func TestNewWatchIsNoSignOfLife(t *testing.T) {
 		h.startWatch(core)
 		h.advance(c.then)
 		require.Contains(t, fmt.Sprint(core.View().Component("g", "rest").Alerts), page)
+		h.renew("k1")
+		require.NotContains(t, fmt.Sprint(core.View().Component("g", "rest").Alerts), "LeaderSilent", "its return ends that page for good")
 	}
 }

@@ -185,7 +185,11 @@ func (d *decider) signBeforeListening() time.Time {
 	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
 		sign = live.Proven(k.holderKey(g))
 	}
-	if last := maxTime(sign, g.lastRecordedSign(d.component)); !sign.IsZero() && last.Before(live.listensSince()) {
+	last := maxTime(sign, g.lastRecordedSign(d.component))
+	if past := d.component.handoverState().Interruptions; len(past) > 0 && past[len(past)-1].Observer == silenceObserver {
+		last = maxTime(last, past[len(past)-1].Until) // the heartbeat that ends a silence is no proof yet
+	}
+	if !sign.IsZero() && last.Before(live.listensSince()) {
 		return last
 	}
 	return time.Time{}
