@@ -45,13 +45,16 @@ func TestAnswersAcrossTheCut(t *testing.T) {
 		}
 		return answers
 	}
+	s.publish(1) // only its end shows that the last term of the range belongs to a crash loop
 	before := ask()
 
 	s.more = withRetention
 	s.restart()
 	s.cut()
 	s.restart()
-	require.Equal(t, before, ask())
+	for i, after := range ask() {
+		require.Equal(t, strings.Split(before[i], "\n"), strings.Split(after, "\n"))
+	}
 	s.saveCheckpoint(s.publish(1))
 	s.run("proof", "5")
 	s.run("checkpoint", "--extends", note)

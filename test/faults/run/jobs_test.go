@@ -39,7 +39,7 @@ func TestOncePer(t *testing.T) {
 	require.Equal(t, "repaired", u.run(0, "run shop/backup --wait 1m -- echo repaired"))
 	u.await("check", "OK")
 	u.await("get leaders", "shop/backup idle")
-	require.Contains(t, u.run(0, "why shop/backup"), "a job between two runs")
+	require.Contains(t, u.run(0, "why shop/backup"), "a job, and no run is in progress")
 	require.Regexp(t, `exited with code 0.*exited with code 3`, u.run(0, "history shop/backup"))
 	require.Contains(t, u.run(0, "report"), "shop/backup 100.000% 0s")
 	u.run(0, "verify")
