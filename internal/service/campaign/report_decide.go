@@ -118,7 +118,7 @@ func (f *lockFacts) isLower() bool  { return f.Lock != nil && f.Lock.Revision < 
 func (f *lockFacts) isHigher() bool { return f.Lock != nil && f.Lock.Revision > f.highest }
 
 // winsByRevision reports whether the lock's revision shows a new session to be the latest. Then the journal decides
-// its grant rightly whatever this view lacks, and its confirmation can displace no later leader.
+// its grant rightly whatever this view lacks.
 func (f *lockFacts) winsByRevision() bool {
 	return !f.isKnown && !f.isOpen && f.isComparable && f.isHigher()
 }

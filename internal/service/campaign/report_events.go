@@ -90,13 +90,12 @@ func (all reports) reportTwins(ctx context.Context) {
 	}
 }
 
-// takeStep stores the next events of the locks, and returns those that had any.
+// takeStep stores the next event of each lock, and returns those that had one.
 func (all reports) takeStep(ctx context.Context) (moved reports, err error) {
 	var events []journal.Event
-	var firstEvents []int
 	for _, r := range all {
 		if next := r.beginStep(); next != nil {
-			moved, firstEvents, events = append(moved, r), append(firstEvents, len(events)), append(events, next...)
+			moved, events = append(moved, r), append(events, r.event(next))
 		}
 	}
 	acks, err := all[0].submitAll(ctx, events)
@@ -104,7 +103,7 @@ func (all reports) takeStep(ctx context.Context) (moved reports, err error) {
 		return nil, err
 	}
 	for i, r := range moved {
-		if warning := acks[firstEvents[i]].Warning; warning != evidence.NoRevision { // the cursor orders such grants
+		if warning := acks[i].Warning; warning != evidence.NoRevision { // the cursor orders such grants
 			r.warn(warning)
 		}
 		if r.done == stepGrant {
@@ -114,20 +113,17 @@ func (all reports) takeStep(ctx context.Context) (moved reports, err error) {
 	return moved, nil
 }
 
-// beginStep notes the next step as done, and returns its events.
-func (r *report) beginStep() []journal.Event {
+// beginStep notes the next step as done, and returns its event, or nil. A grant does not take its
+// confirmation along, since a single server stores two events faster one by one than as an atomic batch.
+func (r *report) beginStep() journal.Data {
 	data, done := r.facts().nextEvent()
-	if data == nil {
-		return nil
+	if data != nil {
+		r.done = done
 	}
-	r.done = done
-	events := []journal.Event{r.event(data)}
 	if grant, isGrant := data.(*journal.Grant); isGrant {
-		if r.granted, r.hasRepeated = grant.Session, r.isKnown; r.facts().winsByRevision() {
-			events = append(events, r.event(&journal.Confirm{Session: grant.Session, Candidate: r.Candidate, Address: r.Address, Attempt: 1}))
-		}
+		r.granted, r.hasRepeated = grant.Session, r.isKnown
 	}
-	return events
+	return data
 }
 
 // submitAll stores any number of events, in as few batches as possible.
