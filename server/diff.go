@@ -24,6 +24,7 @@ const (
 	maxTargetReads = 8
 	// awaitPushesTimeout limits the wait before a target is read again.
 	awaitPushesTimeout = time.Second
+	maxRereads         = 3
 )
 
 // getDiff serves GET /v1/diff. It checks whether the targets (the ConfigMaps,
@@ -90,7 +91,8 @@ func parseDiffScope(raw string) (scope diffScope, timeout time.Duration, err err
 //
 // Targets are written asynchronously, so one may differ only because a write (a
 // push) is in flight. To avoid such false alarms, diff waits briefly for the
-// pushes, and then reads the differing targets a second time.
+// pushes, and then reads the differing targets a second time. It repeats that for
+// those whose leader has changed again.
 func (s *Server) diff(ctx context.Context, scope diffScope) (*api.Diff, error) {
 	if err := s.service.AwaitCurrentView(ctx); err != nil {
 		return nil, err
@@ -102,9 +104,11 @@ func (s *Server) diff(ctx context.Context, scope diffScope) (*api.Diff, error) {
 	}
 
 	rows := s.compareTargets(ctx, reads, page)
-	if rereads := differingTargets(rows); len(rereads) > 0 {
-		s.awaitPushes(ctx, rereads, highestSequence(rows))
-		rows = mergeRereadRows(rows, s.compareTargets(ctx, rereads, page))
+	rereads := differingTargets(rows)
+	for round := 0; len(rereads) > 0 && round < maxRereads; round++ {
+		// The wait grows, so that it can't stay in step with a job that runs every second.
+		s.awaitPushes(ctx, rereads, highestSequence(rows), awaitPushesTimeout*time.Duration(3+round)/3)
+		rereads = differingTargets(mergeRereadRows(rows, s.compareTargets(ctx, rereads, page)))
 	}
 
 	slices.SortStableFunc(rows, func(a, b api.DiffRow) int {
@@ -243,9 +247,9 @@ func highestSequence(rows []api.DiffRow) (highest uint64) {
 
 // awaitPushes waits until no push to the given targets is pending, and the view
 // has reached minSequence. A target can be ahead of the view if another
-// instance wrote it. The wait ends silently after awaitPushesTimeout.
-func (s *Server) awaitPushes(ctx context.Context, rereads []targetRead, minSequence uint64) {
-	ctx, cancel := context.WithTimeout(ctx, awaitPushesTimeout)
+// instance wrote it. The wait ends silently after the timeout.
+func (s *Server) awaitPushes(ctx context.Context, rereads []targetRead, minSequence uint64, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	for {
@@ -288,8 +292,8 @@ func (read *targetRead) isPushPending(v *view.View) bool {
 }
 
 // mergeRereadRows replaces the results of the first comparison by those of the
-// second, except for targets that could not be read.
-func mergeRereadRows(rows, newRows []api.DiffRow) []api.DiffRow {
+// second, except for targets that could not be read. It returns the rows that expect a later record now.
+func mergeRereadRows(rows, newRows []api.DiffRow) (moved []api.DiffRow) {
 	type key struct{ group, component, target, kind string }
 	keyOf := func(r *api.DiffRow) key { return key{r.Group, r.Component, r.Target, r.Kind} }
 	second := map[key]*api.DiffRow{}
@@ -299,8 +303,11 @@ func mergeRereadRows(rows, newRows []api.DiffRow) []api.DiffRow {
 
 	for i := range rows {
 		if r := second[keyOf(&rows[i])]; r != nil && r.State != api.Unreachable {
+			if r.Expected != nil && rows[i].Expected != nil && r.Expected.Sequence > rows[i].Expected.Sequence {
+				moved = append(moved, *r)
+			}
 			rows[i] = *r
 		}
 	}
-	return rows
+	return moved
 }

@@ -193,6 +193,27 @@ func TestPendingPushIsNoDifference(t *testing.T) {
 	require.Len(t, reads, 1)
 }
 
+func TestFailoverBeforeTheSecondReadIsNoDifference(t *testing.T) {
+	t.Parallel()
+	h, sequence := startWithLeader(t, options{})
+	var reads atomic.Int64
+	var pushed sim.State
+	h.target.BeforeRead = func(context.Context) error {
+		switch reads.Add(1) {
+		case 2:
+			next := strings.ReplaceAll("["+grantS1+","+confirmS1+"]", "S1", "S2")
+			h.do("POST", "/v1/events?wait=published", "application/json", next)
+			pushed = h.target.Show()
+			h.overwrite(sequence, nil) // as if that push were still on its way
+		case 3:
+			h.overwrite(pushed.Sequence, pushed.Entries["rest"])
+		}
+		return nil
+	}
+	h.overwrite(sequence, nil)
+	require.Equal(t, compare.Same, row(t, h.diff(""), "cm").State)
+}
+
 // If the second read fails, the difference of the first one stays.
 func TestDifferenceStaysIfSecondReadFails(t *testing.T) {
 	t.Parallel()

@@ -80,12 +80,13 @@ func (j *journald) publish(h *host, events ...string) bool {
 	return true
 }
 
-// startElection reports a new leader of a component twice a second, through any
+// startElection reports a new leader of a component every 0.6 s, through any
 // member. So the age of an answer about that component shows at all times.
 func (j *journald) startElection() {
 	c := j.history.add(externalGroup, "clock")
 	term, server := 1, 0
-	j.every(500*time.Millisecond, func() {
+	// Released servers read a differing target again after exactly a second, which must not meet the next failover.
+	j.every(600*time.Millisecond, func() {
 		event := func(kind string, session int, more string) string {
 			return fmt.Sprintf(`{"id":"%s-%d","source":"candidate/clock","kind":%[1]q,"group":"external",`+
 				`"component":"clock","candidate":"clock","session":"s%[2]d"%s}`, kind, session, more)
