@@ -72,7 +72,7 @@ func (c *call) join(ctx context.Context) error {
 		return unavailable("the name has changed hands during this request; try again")
 	}
 
-	for c.policy.Election != policy.Managed { // a new group gets its policy after its first join
+	for !c.policy.isManaged { // a new group gets its policy after its first join
 		if !c.awaitChange(ctx, c.joinedAt.Add(decisionWait)) {
 			return unavailable(noPolicy)
 		}
@@ -80,7 +80,7 @@ func (c *call) join(ctx context.Context) error {
 			return err
 		}
 	}
-	if before.check.Run != 0 && c.check.Run != 0 && c.joined == acks[0].Sequence {
+	if before.lastRun != 0 && c.lastRun != 0 && c.joined == acks[0].Sequence {
 		// A resignation has overtaken this request, whose join has undone it. A forgotten candidate would have no check.
 		return c.submit(ctx, c.event(&journal.Leave{Candidate: c.Candidate, Incarnation: c.holder, Reason: "shutdown"}))
 	}
@@ -129,7 +129,7 @@ func (s *state) confirmation(address string) *journal.Confirm {
 }
 
 func (c *caller) healthRun() *journal.Health {
-	run := &journal.Health{Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Check: checkName, Status: "pass", Run: c.check.Run + 1}
+	run := &journal.Health{Candidate: c.Candidate, Incarnation: c.joiningIncarnation(), Check: checkName, Status: "pass", Run: c.lastRun + 1}
 	if c.Unhealthy != "" {
 		run.Status, run.Reason = "fail", asReason(c.Unhealthy)
 	}
@@ -143,7 +143,7 @@ func asReason(text string) string { return errtext.Reason(errors.New(text)) }
 // keeps its lease if the journal is unavailable, and its next request reports again.
 func (c *caller) reportHealth(ctx context.Context, interval time.Duration) {
 	run := c.healthRun()
-	if c.rank == run.Status && c.check.Status == run.Status && (c.Unhealthy == "" || !c.awaitsRun) {
+	if c.rank == run.Status && c.lastStatus == run.Status && (c.Unhealthy == "" || !c.awaitsRun) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, interval))
@@ -173,7 +173,7 @@ func (e Election) Resign(ctx context.Context, r *api.Resignation) (err error) {
 		return err
 	}
 	leave.Incarnation = c.holder
-	if c.hasPolicy && c.policy.Election != policy.Managed {
+	if c.hasPolicy && !c.policy.isManaged {
 		return c.resignLocks(ctx, leave)
 	}
 	_, err = e.Submit(ctx, c.event(leave))

@@ -55,7 +55,7 @@ func (e Election) ReportLock(ctx context.Context, request *api.LockReport) (*api
 	if err := (reports{r}).serve(ctx); err != nil {
 		return nil, err
 	}
-	return r.answer(), nil
+	return new(r.answer()), nil
 }
 
 func (all reports) serve(ctx context.Context) error {
@@ -107,7 +107,7 @@ func (all reports) look() (err error) {
 	return err
 }
 
-func (r *report) answer() *api.LockResult {
+func (r *report) answer() api.LockResult {
 	f := r.facts()
 	a := f.answer(time.Now())
 	r.warn(a.Warning)
@@ -167,7 +167,7 @@ func (r *report) catchUp(ctx context.Context) error {
 func (all reports) takeTurn(ctx context.Context) error {
 	r := all[0]
 	// An older request would revive a process that has gone silent since.
-	isRecent := r.last.peeked != 0 && r.cursorAge() < time.Duration(r.policy.Health.StaleAfter)
+	isRecent := r.last.peeked != 0 && r.cursorAge() < r.policy.staleAfter
 	if r.isMember && isRecent {
 		key, err := r.beat(ctx, r.last.peeked-1)
 		if err == nil && !r.isNewest && key.Incarnation == r.holder && key.Until == 0 && key.Run != 0 && key.Run < r.request.Serial {

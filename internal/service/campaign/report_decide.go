@@ -237,8 +237,8 @@ func (f *lockFacts) reason() string {
 	return "the journal has a later term, or the end of this one; check that this process still holds the lock"
 }
 
-func (f *lockFacts) answer(now time.Time) *api.LockResult {
-	a := &api.LockResult{
+func (f *lockFacts) answer(now time.Time) api.LockResult {
+	a := api.LockResult{
 		StepDown: f.mustStepDown(), StandBack: f.standBack != "", Doubted: f.isDoubted(), Leader: f.leader, Reason: f.reason(),
 	}
 	if f.holds() && f.term.Stopped == 0 && !f.isFromBackup {

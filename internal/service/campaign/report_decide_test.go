@@ -8,7 +8,6 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -44,7 +43,7 @@ func TestOutcomeOfAReport(t *testing.T) {
 			given := func() *lockFacts {
 				f := &lockFacts{
 					LockReport: &api.LockReport{Session: "s", Lock: &journal.Lock{Kind: "zk", Revision: 5}, Cursor: "c"},
-					state:      &state{sequence: 9, policy: policy.Default(), isMember: true, joined: 1}, lockState: &lockState{}, progress: &progress{},
+					state:      &state{sequence: 9, policy: defaultSettings(), isMember: true, joined: 1}, lockState: &lockState{}, progress: &progress{},
 					last: &cursor{}, next: &cursor{turn: turn{at: now}}, isNewest: true,
 				}
 				c.given(f)

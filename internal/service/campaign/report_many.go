@@ -49,16 +49,17 @@ func (e Election) ReportLocks(ctx context.Context, request *api.LocksReport, com
 	}
 
 	result := &api.LocksResult{Locks: make(map[string]api.LockOrders, len(components)), AskAgainInMs: MaxWait.Milliseconds()}
-	cursors := make([]string, len(all))
+	cursors := make([]byte, 0, len(request.Cursor)+1)
 	for i, r := range all {
 		a := r.answer()
-		cursors[i] = url.QueryEscape(r.Component) + "=" + a.Cursor
+		cursors = append(append(cursors, '&'), url.QueryEscape(r.Component)...)
+		cursors = append(append(cursors, '='), a.Cursor...)
 		result.AskAgainInMs = min(result.AskAgainInMs, a.AskAgainInMs)
 		if i < len(components) {
 			result.Locks[r.Component] = a.Orders()
 		}
 	}
-	result.Cursor = strings.Join(cursors, "&")
+	result.Cursor = string(cursors[1:])
 	return result, nil
 }
 
@@ -101,7 +102,7 @@ func (e Election) parseLocks(request *api.LocksReport, components []string) (rep
 	all := make(reports, len(components))
 	for i, component := range components {
 		r := e.sibling(component).newReport(request.Of(component))
-		if r.Cursor = cursors.Get(component); r.Cursor == "" && request.Cursor != "" {
+		if r.Cursor = cursors[component]; r.Cursor == "" && request.Cursor != "" {
 			r.Cursor = r.formatCursor(turn)
 		}
 		r.request.Cursor, all[i] = r.Cursor, r
@@ -120,19 +121,23 @@ func (e Election) parseLocks(request *api.LocksReport, components []string) (rep
 }
 
 // splitCursor returns the cursor of each lock, and one for a lock that is new in this request.
-func (e Election) splitCursor(request *api.LocksReport) (url.Values, cursor, error) {
+func (e Election) splitCursor(request *api.LocksReport) (map[string]string, cursor, error) {
 	if request.Cursor == "" {
 		return nil, cursor{}, nil
 	}
-	cursors, err := url.ParseQuery(request.Cursor)
-	for component := range cursors {
-		r := e.sibling(component).newReport(request.Of(component))
-		if r.Cursor = cursors.Get(component); err == nil && r.Cursor != "" {
-			last, err := r.parseCursor()
-			return cursors, cursor{turn: last.turn}, err
+	cursors := make(map[string]string, len(request.Locks))
+	sample := caller{Election: e, Campaign: *request.Of(e.Component).Campaign()}
+	for pair := range strings.SplitSeq(request.Cursor, "&") {
+		name, text, _ := strings.Cut(pair, "=")
+		component, err := url.QueryUnescape(name)
+		if err != nil || text == "" {
+			return nil, cursor{}, &journal.FieldError{Field: "cursor", Problem: "is not from an answer of this route"}
 		}
+		cursors[component] = text
+		sample.Component, sample.Cursor = component, text
 	}
-	return nil, cursor{}, &journal.FieldError{Field: "cursor", Problem: "is not from an answer of this route"}
+	last, err := sample.parseCursor() // all have the same turn
+	return cursors, cursor{turn: last.turn}, err
 }
 
 // checkLocks refuses a second loop or process that reports other locks under the name. The two would end each other's terms.

@@ -16,7 +16,7 @@ import (
 // state is a copy of what the view says about the caller.
 type state struct {
 	sequence     uint64
-	policy       policy.Policy
+	policy       settings
 	hasPolicy    bool // that is the group's own
 	longestLease time.Duration
 
@@ -36,19 +36,37 @@ type state struct {
 	leaderSince uint64
 	isVacant    bool
 
-	rank      string
-	awaitsRun bool // see [view.Group.AwaitsHealthRun]
-	check     view.Check
-	called    uint64
-	isAwaited bool // by a transfer
+	rank       string
+	awaitsRun  bool   // see [view.Group.AwaitsHealthRun]
+	lastRun    uint64 // of its health check
+	lastStatus string
+	called     uint64
+	isAwaited  bool // by a transfer
 
 	twinState
 }
 
-func (s *state) lease() time.Duration { return time.Duration(s.policy.Lease.Duration) }
+// settings is the part of a policy that a request needs. Each of its locks has a copy.
+type settings struct {
+	isManaged                     bool
+	lease, renewEvery, staleAfter time.Duration
+}
+
+func defaultSettings() settings { return settingsOf(new(policy.Default())) }
+
+func settingsOf(p *policy.Policy) settings {
+	return settings{
+		isManaged:  p.Election == policy.Managed,
+		lease:      time.Duration(p.Lease.Duration),
+		renewEvery: time.Duration(p.Lease.RenewEvery),
+		staleAfter: time.Duration(p.Health.StaleAfter),
+	}
+}
+
+func (s *state) lease() time.Duration { return s.policy.lease }
 
 func (s *state) heartbeatInterval() time.Duration {
-	return min(time.Duration(s.policy.Lease.RenewEvery), time.Duration(s.policy.Health.StaleAfter)/3, s.lease()/3)
+	return min(s.policy.renewEvery, s.policy.staleAfter/3, s.lease()/3)
 }
 
 // look reads the state, and returns an error if the caller can't be a candidate.
@@ -72,7 +90,7 @@ func (c *call) look() (err error) {
 
 // readView begins a new state, and returns the group if that exists and can be served.
 func (c *caller) readView(v *view.View) (*view.Group, error) {
-	c.state = state{sequence: v.Sequence(), policy: policy.Default(), isVacant: true}
+	c.state = state{sequence: v.Sequence(), policy: defaultSettings(), isVacant: true}
 	if epoch, _ := v.Projector(); epoch != 0 && !feature.RenewingJoins.In(v.Rules()) {
 		return nil, unavailable("an instance of journald is too old for this request; finish the upgrade")
 	}
@@ -84,7 +102,7 @@ func (c *caller) readView(v *view.View) (*view.Group, error) {
 }
 
 func (c *caller) readGroup(g *view.Group) {
-	c.policy, c.hasPolicy = g.Policy, g.Configured != 0
+	c.policy, c.hasPolicy = settingsOf(&g.Policy), g.Configured != 0
 	c.longestLease = time.Duration(max(g.LongestLease, g.Policy.Lease.Duration))
 	if k := g.Candidates[c.Candidate]; k != nil {
 		c.readCandidate(k)
@@ -102,7 +120,7 @@ func (c *caller) readCandidate(k *view.Candidate) {
 	}
 	c.rank, c.called = k.Rank, k.Called
 	if check := k.Checks[checkName]; check != nil {
-		c.check = *check
+		c.lastRun, c.lastStatus = check.Run, check.Status
 	}
 }
 
