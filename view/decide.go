@@ -139,6 +139,7 @@ func (v *View) decideGroup(g *Group, now time.Time, live Liveness) *Proposal {
 	for c, ok := g.queue.next(); ok; c, ok = g.queue.next() {
 		d := decider{group: g, component: c, now: now, liveness: live}
 		if c == nil {
+			v.requeueSilentLeaders(g)
 			d.applyRules(groupRules)
 		} else {
 			d.applyRules(componentRules)

@@ -419,6 +419,9 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) judgement {
 	// If the report ends a silence, the group's rules have to run again.
 	f.groupNeedsEvaluation = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
 	f.isRoutine = !f.groupNeedsEvaluation && !k.Reported.IsZero()
+	if f.group.queue.allSilent { // a newcomer's first report ends the silence of all
+		f.view.queue.add(f.group, nil)
+	}
 	k.Reported = f.view.time
 	k.Heard = f.record.Sequence
 	k.Spoke = f.record.Sequence

@@ -7,6 +7,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // maxSilentPerDecision is the maximum number of candidates that one decision
@@ -119,6 +120,21 @@ func (d *decider) hasSilentOneReturned() bool {
 func (g *Group) areAllSilent(reports func(*Candidate) bool) bool {
 	n, spread := g.timeBetweenFirstAndLastSilence(reports)
 	return n >= 2 && spread <= time.Duration(g.Policy.Health.StaleAfter)
+}
+
+// requeueSilentLeaders queues the components of silent leaders when a silence of all candidates begins or ends.
+// That decides whether they count as failing, and the record behind it may be about another component's candidate.
+func (v *View) requeueSilentLeaders(g *Group) {
+	before := g.queue.allSilent
+	g.queue.allSilent = g.Policy.Health.SilentLeader == policy.Yield && g.areAllSilent((*Candidate).reportsHealth)
+	if before == g.queue.allSilent {
+		return
+	}
+	for _, k := range g.Candidates {
+		if k.Silent != nil {
+			v.Requeue(g.Name, k.Name)
+		}
+	}
 }
 
 // timeBetweenFirstAndLastSilence returns the number of candidates that report

@@ -42,6 +42,8 @@ type groupQueue struct {
 	alertsAt   time.Time // see decideAlerts
 	hadAlerts  bool
 	yields     []yieldUnderWay
+
+	allSilent bool // at the group's last evaluation; see [View.requeueSilentLeaders]
 }
 
 // queued is a component in the queue.
