@@ -119,10 +119,17 @@ func (l *leaseTracker) isUnheard(h view.Holder) bool {
 	})
 }
 
+// isFenced implements [view.Liveness.IsFenced].
+func (l *leaseTracker) isFenced(h view.Holder, epoch uint64) bool {
+	return slices.ContainsFunc(l.leases[candidateKey{h.Group, h.Candidate}], func(lease *candidateLease) bool {
+		return lease.holder == h && lease.fence.covers(epoch)
+	})
+}
+
 // decidingLiveness is for real decisions only. Nobody answers the order of a dry run.
 func (c *Core) decidingLiveness() view.Liveness {
 	live := c.Liveness()
-	live.HeardSince, live.IsUnheard = c.leases.heardSince, c.leases.isUnheard
+	live.HeardSince, live.IsUnheard, live.IsFenced = c.leases.heardSince, c.leases.isUnheard, c.leases.isFenced
 	return live
 }
 

@@ -61,6 +61,10 @@ type Liveness struct {
 	// they were lost. Its lease may still run. If it is nil, all were heard.
 	IsUnheard func(Holder) bool
 
+	// IsFenced reports whether a term's lease can't be renewed any more. It may still run, and its
+	// holder may have begun another. If it is nil, only Lapsed and Ended count.
+	IsFenced func(h Holder, epoch uint64) bool
+
 	// LastActive is that of the instance's [journal.Takeover].
 	LastActive time.Time
 

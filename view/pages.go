@@ -70,6 +70,8 @@ func (d *decider) hasRecovered(raised uint64) bool {
 		return g.hasObservedLeader(c) && !c.handoverState().Illness.lasts()
 	case !d.leaseExpiredSince().IsZero(), t.HasLapsed() && !d.isLeaseRenewed():
 		return false
+	case d.liveness.IsFenced != nil && d.liveness.IsFenced(t.holderKey(g), t.Epoch):
+		return false // its holder's heartbeats are those of a standby
 	case (t.ConfirmedBy < raised || t.Began.timeOrZero().Before(d.liveness.Since)) && !d.isLeaseRenewed():
 		return false // a takeover gives every holder a new lease, which proves nothing
 	case t.HasLapsed(): // it has renewed its lease after all, which only the end of the page records
