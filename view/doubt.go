@@ -42,7 +42,7 @@ func (c *Component) unconfirmedTermsOf(k *Candidate) (n int) {
 // does if the standby is the worse choice, or if the fault was journald's, since a failover would mend nothing then.
 func (d *decider) resumes(holder, standby *Candidate) bool {
 	t := d.component.Term
-	hasLostLease := t.Released && t.Yield == nil && holder.Incarnation == t.Incarnation && d.component.vacancy().End == journal.EndLapsed
+	hasLostLease := t.Released && t.Yield == nil && holder.Incarnation == t.Incarnation && d.wasReleasedAsLost()
 	if !hasLostLease || !d.group.has(feature.SteadyLeaders) || d.component.IsJob() {
 		return false
 	}
@@ -54,6 +54,16 @@ func (d *decider) resumes(holder, standby *Candidate) bool {
 	}
 	back := maxTime(d.liveness.Since, d.liveness.ResumedAt)
 	return d.now.Sub(back) < time.Duration(d.group.Policy.Lease.Duration) && d.hasLedBefore(holder, back)
+}
+
+// wasReleasedAsLost tells why the open term was released. The vacancy can't say that for a term that has
+// never worked, since it still has the end of the leader before. Such a term is lost unless it has failed.
+func (d *decider) wasReleasedAsLost() bool {
+	c := d.component
+	if s := c.handoverState().Failures; c.Term.Began == 0 && d.group.has(feature.WantedLeaders) {
+		return s == nil || s.Epoch != c.Term.Epoch
+	}
+	return c.vacancy().End == journal.EndLapsed
 }
 
 // hasLedBefore reports whether the last working leader is this candidate, and began before a time.
