@@ -205,8 +205,8 @@ func (m *Model) leave(d *journal.Leave) string {
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
-		if t := c.term; t != nil && k.isHolderOf(t) && m.isManaged() {
-			t.wasLeft = !t.hasLapsed
+		if t := c.term; t != nil && k.isHolderOf(t) {
+			t.wasLeft = m.isManaged() && !t.hasLapsed
 			t.stop(m.now)
 		}
 		if t := c.term; t != nil && t.Process == p {

@@ -124,7 +124,7 @@ func (m *Model) yieldDue(c *component) (to string, due bool) {
 		if successors := m.answering(m.aliveCandidates(m.successors(c, order)), order); len(successors) > 0 {
 			return successors[0].name, true
 		}
-		if order.force && m.isAlive(m.candidate(order.to)) {
+		if order.force && (!m.isManaged() || m.isAlive(m.candidate(order.to))) {
 			return order.to, true
 		}
 	}

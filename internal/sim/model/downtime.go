@@ -17,6 +17,8 @@ type loss struct {
 	isUnmeasured bool // and its last renewal is not known
 	isFailure    bool // it has reported a failure
 	isLost       bool // it has reported that its lease is lost
+
+	shownAt time.Time // of the grant that has shown that a silent leader was gone
 }
 
 // updateLeaderless maintains the time since which the journal shows no working leader, although one is needed.
@@ -101,10 +103,10 @@ func earliestTime(a, b time.Time) time.Time {
 }
 
 // awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald,
-// or that only its own grant has shown.
+// or that only a recent grant has shown.
 func (m *Model) awaitsFirstConfirm(c *component) bool {
 	t := c.term
-	if t != nil && !t.confirmed && t.epoch == c.lateGapBy && m.now.Sub(t.beganAt) < 2*time.Second {
+	if t != nil && !t.confirmed && m.now.Sub(c.loss.shownAt) < 2*time.Second {
 		return true
 	}
 	return t != nil && m.isManaged() && !t.confirmed && m.overdueSince(c).Before(m.takeoverAt) &&

@@ -214,6 +214,9 @@ func (c *component) lastLeader() *term {
 func (m *Model) resumes(c *component, holder, standby *candidate) bool {
 	t, own, other := c.term, m.doubtSortKey(c, holder), m.doubtSortKey(c, standby)
 	hasLapsed := (c.loss.isLost || c.loss.isAlerted) && !c.loss.isFailure && !c.loss.isOrderly && !c.loss.isUnmeasured
+	if t != nil && t.workingSince.IsZero() {
+		hasLapsed = !c.hasFailed(t)
+	}
 	switch {
 	case formerHolderPenalty(holder, t) == 0 || !t.released || !hasLapsed:
 		return false

@@ -88,11 +88,11 @@ type component struct {
 	failedToConfirm  map[Process]bool // processes that were elected and never confirmed
 	usedAt           time.Time
 	leaderlessSince  time.Time
-	lateGapBy        uint64 // the grant that has shown that a silent leader was gone
 	loss             loss
 	illness          illness
 	isContended      bool
 	failures         []failure // in a row
+	silenceEndedAt   time.Time // when a silent leader was last heard again
 	alerts           map[string]uint64
 }
 
@@ -206,7 +206,7 @@ func (m *Model) Apply(r *journal.Record) string {
 
 	if d, ok := r.Event.Data.(*journal.Watch); ok {
 		m.noteAbsence(d.Absence)
-		m.followSilenceNote(m.component(r.Event.Component).term, d)
+		m.followSilenceNote(m.component(r.Event.Component), d)
 	}
 	verdict := m.applyEvent(&r.Event, m.component(r.Event.Component))
 	if c := m.component(r.Event.Component); verdict == "applied" || (c.usedAt.IsZero() && len(c.refusedSessions) > 0) {
@@ -293,7 +293,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Clear:
 		delete(m.alertsOf(e.Component), d.Name)
 		if d.Led {
-			c.term.silence = nil
+			m.endSilence(c)
 		}
 		if d.Name == "YieldBlocked" && c.term != nil {
 			c.term.yieldBlocked = false

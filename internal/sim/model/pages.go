@@ -60,7 +60,7 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	// An instance that has just taken over needs one lease to learn whether the holder is alive.
 	k := m.candidate(t.Candidate)
 	isUnproven := (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
-	if m.isManaged() && (isUnproven || m.hasLeaseExpired(t) || k.process() != t.Process) {
+	if m.isManaged() && (isUnproven || !m.leaseEnd(t).IsZero() || k.process() != t.Process) {
 		return false
 	}
 	hasNoChecks := len(k.checks) == 0 &&
@@ -116,6 +116,7 @@ func (m *Model) unhealthyLeaderPage(c *component) string {
 // failure is a term in a series of short ones.
 type failure struct {
 	term                                      *term
+	at                                        time.Time // the term's first stop
 	isReported, isLapse, isOrderly, isRelapse bool
 }
 
@@ -143,14 +144,19 @@ func (m *Model) addFailure(c *component, f failure) {
 	if c.hasFailed(f.term) || (f.term.workingSince.IsZero() && !f.isReported) {
 		return
 	}
+	f.at = f.term.stoppedAt
 	if !m.isShort(c) {
 		c.failures = []failure{f}
 		return
 	}
+	isOnlyObserved := !m.isManaged() && !m.hasCandidate(c)
+	if n := len(c.failures); n > 0 && isOnlyObserved && c.lossPage() == 0 && c.silenceEndedAt.After(c.failures[n-1].at) {
+		c.failures = nil
+	}
 	if f.isRelapse = f.isReported; len(c.failures) > 0 {
 		k := m.candidate(f.term.Candidate)
 		worked, _ := m.workTime(f.term)
-		isRestarted := k.joinedAt.After(c.failures[0].term.stoppedAt) || (k.usedAt.IsZero() && len(c.failures) >= 3)
+		isRestarted := k.joinedAt.After(c.failures[0].at) || (k.usedAt.IsZero() && len(c.failures) >= 3)
 		isRepeated := slices.ContainsFunc(c.failures, func(earlier failure) bool { return k.isHolderOf(earlier.term) })
 		f.isRelapse = f.isReported || isRestarted || isRepeated || (f.isLapse && worked < m.settleTime())
 	}
@@ -194,7 +200,7 @@ func (m *Model) crashLoopSince(c *component, isLeaderless bool) time.Time {
 			return time.Time{}
 		}
 	}
-	first, last := c.failures[0].term.stoppedAt, c.failures[len(c.failures)-1].term.stoppedAt
+	first, last := c.failures[0].at, c.failures[len(c.failures)-1].at
 	if isLeaderless || last.Sub(first) >= time.Duration(m.policy.LeaderlessAfter) {
 		return first
 	}

@@ -27,9 +27,6 @@ func (m *Model) allSilent() bool {
 			continue
 		}
 		since := k.silentSince
-		if since.IsZero() && m.isSilent(k) {
-			since = m.now // its silence is about to be recorded
-		}
 		if since.IsZero() {
 			return false
 		}
@@ -102,14 +99,20 @@ func (m *Model) noteSilent(t *term, since time.Time) {
 	t.silence, t.silentSince = new(m.silenceOf(m.reporter(t))), since
 }
 
-// followSilenceNote takes journald's word for a silence under an open page. The term may be nil.
-func (m *Model) followSilenceNote(t *term, d *journal.Watch) {
-	switch {
+// followSilenceNote takes journald's word for a silence under an open page.
+func (m *Model) followSilenceNote(c *component, d *journal.Watch) {
+	switch t := c.term; {
 	case t == nil || d.Reason == "" || d.Sequence != t.epoch:
 	case d.Until.IsZero():
 		m.noteSilent(t, d.Since)
 	default:
-		t.silence = nil
+		m.endSilence(c)
+	}
+}
+
+func (m *Model) endSilence(c *component) {
+	if c.term.silence != nil {
+		c.term.silence, c.silenceEndedAt = nil, m.now
 	}
 }
 

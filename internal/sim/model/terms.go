@@ -78,7 +78,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 func (m *Model) resumeTerms(k *candidate) {
 	for _, c := range m.components {
 		if t := c.term; t != nil && k.hasLeft && k.isHolderOf(t) && t.confirmed && !t.released && !m.isManaged() {
-			t.workingSince, t.stoppedAt = m.now, time.Time{}
+			t.workingSince, t.stoppedAt, t.silence = m.now, time.Time{}, nil
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (m *Model) supersede(c *component, d *journal.Grant) {
 	wasSilent := old.silence != nil && m.isLed(c)
 	if wasSilent {
 		c.noteLapse(old.silentSince)
-		c.lateGapBy = m.sequence
+		c.loss.shownAt = m.now
 		m.addFailure(c, failure{term: old})
 	}
 	m.endTerm(c, "superseded")
