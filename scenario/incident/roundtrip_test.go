@@ -23,6 +23,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 	// instance. The copies of these scenarios expect less.
 	unrecorded := []string{
 		"a-candidate-that-lives-again-is-elected",
+		"a-newcomer-ends-a-common-silence",
 		"a-restart-is-no-all-clear",
 		"a-slow-stop-costs-no-other-leader",
 		"a-transfer-goes-before-a-confirm-timeout",
