@@ -36,6 +36,8 @@ func TestScenariosOfTheProjectOnObjectsForEachComponent(t *testing.T) {
 func TestScenariosFollowTheRules(t *testing.T) {
 	compared, files := 0, scenariofiles.Find(t, scenariofiles.All)
 	files["forgotten"] = "testdata/model/a-forgotten-candidate-gets-another-chance.yaml"
+	files["failed grant"] = "testdata/model/a-failed-grant-does-not-resume.yaml"
+	files["common silence"] = "testdata/model/a-leave-begins-a-common-silence.yaml"
 	for name, file := range files {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
