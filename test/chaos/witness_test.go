@@ -149,7 +149,7 @@ func (d *duel) startNamesake(r *rival) {
 	}
 }
 
-// settle returns the leader when journald knows it and its rival stands by.
+// settle returns the leader when journald knows it, its rival stands by, and its pod is watched.
 func (d *duel) settle() (leader *rival, began int64) {
 	d.until("journald shows who works", func() bool {
 		work := d.newestWork()
@@ -161,6 +161,9 @@ func (d *duel) settle() (leader *rival, began int64) {
 		if r != leader {
 			d.awaitStandby(r)
 		}
+	}
+	if d.isInPod { // an exit counts only for a container that the witness has seen running
+		d.until("the leader's pod is watched", func() bool { return d.w.watches.beganAfter(leader.name, leader.container.started.Time) })
 	}
 	return leader, began
 }

@@ -32,7 +32,8 @@ import (
 // witnessWorld has three members with identities, which observe an API server.
 type witnessWorld struct {
 	*world
-	kube *rest.Config
+	kube    *rest.Config
+	watches podWatches
 }
 
 func newWitnessWorld(t *testing.T, duels []*duel) *witnessWorld {
@@ -41,7 +42,7 @@ func newWitnessWorld(t *testing.T, duels []*duel) *witnessWorld {
 	}}
 	t.Chdir(w.dir)
 	t.Cleanup(w.endWorkload)
-	w.kube = kubeenv.NewKubernetes(t).Config
+	w.kube = w.watches.proxy(t, kubeenv.NewKubernetes(t).Config)
 	var names []string
 	for _, d := range duels {
 		if d.name = cmp.Or(d.name, d.kind); d.isInPod {
@@ -95,8 +96,8 @@ func (d *duel) start(name string) *rival {
 	r.replaces = d.incarnation(name)
 	server, kube := memberURL(d.random.IntN(d.w.size)), rest.CopyConfig(d.w.kube)
 	if d.hasLease() {
-		r.link = testenv.NewTCPProxy(d.t, strings.Trim(strings.TrimPrefix(kube.Host, "https:"), "/"))
-		kube.Host = "https://" + r.link.Addr()
+		r.link = testenv.NewTCPProxy(d.t, strings.TrimPrefix(kube.Host, "http://"))
+		kube.Host = "http://" + r.link.Addr()
 	} else {
 		r.link = testenv.NewTCPProxy(d.t, strings.TrimPrefix(server, "http://"))
 		server = "http://" + r.link.Addr()
