@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -61,12 +61,13 @@ const SaveInterval = 5 * time.Second
 type Positions struct {
 	js       jetstream.JetStream
 	replicas int
-
-	mu     sync.Mutex
-	bucket jetstream.KeyValue // nil until the first use
+	bucket   atomic.Pointer[jetstream.KeyValue] // nil until the first use
 }
 
-const bucketName = natsnames.Observers
+const (
+	bucketName  = natsnames.Observers
+	loadTimeout = 10 * time.Second
+)
 
 // NewPositions returns a store that opens its bucket on first use. A missing
 // bucket is created with the given number of replicas.
@@ -75,13 +76,16 @@ func NewPositions(js jetstream.JetStream, replicas int) *Positions {
 }
 
 // NewPositionsInBucket returns a store that uses an open bucket.
-func NewPositionsInBucket(bucket jetstream.KeyValue) *Positions { return &Positions{bucket: bucket} }
+func NewPositionsInBucket(bucket jetstream.KeyValue) *Positions {
+	p := &Positions{}
+	p.bucket.Store(&bucket)
+	return p
+}
 
+// openBucket takes no lock, since a takeover would then wait for the timeout of another caller's request.
 func (p *Positions) openBucket(ctx context.Context) (jetstream.KeyValue, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.bucket != nil {
-		return p.bucket, nil
+	if bucket := p.bucket.Load(); bucket != nil {
+		return *bucket, nil
 	}
 
 	config := natsconn.BucketConfig(bucketName, "positions of observers", p.replicas)
@@ -89,8 +93,11 @@ func (p *Positions) openBucket(ctx context.Context) (jetstream.KeyValue, error) 
 	if err != nil {
 		return nil, err
 	}
-	p.bucket, err = p.js.KeyValue(ctx, bucketName)
-	return p.bucket, err
+	bucket, err := p.js.KeyValue(ctx, bucketName)
+	if err == nil {
+		p.bucket.Store(&bucket)
+	}
+	return bucket, err
 }
 
 // bucketKey encodes the name of a source, which may contain characters that
@@ -118,13 +125,20 @@ func (p *Positions) LoadFault(ctx context.Context, source string) (fault string,
 	return fault, err
 }
 
+// load repeats its requests. An observer sees nothing until it has its position, and it starts
+// after a failover, when the bucket may be electing a leader and dropping requests.
 func (p *Positions) load(ctx context.Context, key string, into any) error {
-	bucket, err := p.openBucket(ctx)
-	if err != nil {
-		return err
-	}
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
+	defer cancel()
 
-	entry, err := bucket.Get(ctx, key)
+	var entry jetstream.KeyValueEntry
+	err := natsconn.Retry(ctx, func(ctx context.Context) error {
+		bucket, err := p.openBucket(ctx)
+		if err == nil {
+			entry, err = bucket.Get(ctx, key)
+		}
+		return err
+	})
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return nil
 	}
@@ -134,6 +148,7 @@ func (p *Positions) load(ctx context.Context, key string, into any) error {
 	return err
 }
 
+// save tries once, so that a bucket that refuses writes holds no observer up. Its callers save again later.
 func (p *Positions) save(ctx context.Context, key string, value any) error {
 	bucket, err := p.openBucket(ctx)
 	if err != nil {

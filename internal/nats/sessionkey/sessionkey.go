@@ -32,7 +32,8 @@ const (
 
 	readInterval  = 5 * time.Second
 	retryInterval = time.Second
-	timeout       = 5 * time.Second
+	getTimeout    = 5 * time.Second
+	loadTimeout   = 10 * time.Second
 )
 
 // Key is the shared key. It is safe for concurrent use.
@@ -54,7 +55,7 @@ func (k *Key) Get(ctx context.Context) ([]byte, error) {
 		return *k.value.Load(), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-time.After(timeout):
+	case <-time.After(getTimeout):
 		return nil, errors.New("the key of the sessions has not been read from the NATS bucket " + bucketName)
 	}
 }
@@ -78,10 +79,18 @@ func (k *Key) Run(ctx context.Context, js jetstream.JetStream, replicas int, log
 	}
 }
 
-func load(ctx context.Context, js jetstream.JetStream, replicas int) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// load repeats a request that the cluster has dropped, since a sign-in may be waiting.
+func load(ctx context.Context, js jetstream.JetStream, replicas int) (value []byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
+	err = natsconn.Retry(ctx, func(ctx context.Context) error {
+		value, err = readOrCreate(ctx, js, replicas)
+		return err
+	})
+	return value, err
+}
 
+func readOrCreate(ctx context.Context, js jetstream.JetStream, replicas int) ([]byte, error) {
 	// The cluster adds the copies for which it has no member now.
 	err := natsconn.WithAvailableReplicas(replicas, replicas/2+1, func(replicas int) error {
 		config := natsconn.BucketConfig(bucketName, "key of the browsers' sessions", replicas)
