@@ -95,14 +95,17 @@ func (l *leaseTracker) isReleaseOverdue(
 ) bool {
 	for _, c := range g.LedBy(lease.holder.Candidate) {
 		t := c.Term
-		if !g.MustYield(t) || t.Incarnation != lease.holder.Incarnation || lease.fence.covers(t.Epoch) {
+		if t.Yield == nil || t.Released || t.Incarnation != lease.holder.Incarnation || lease.fence.covers(t.Epoch) {
 			continue
 		}
-		left := t.Yield.Since.Add(g.ReleaseWithin(t)).Sub(now)
-		if left <= 0 {
+		switch left := t.Yield.Since.Add(g.ReleaseWithin(t)).Sub(now); {
+		case left > 0:
+			lease.scheduleCheckBy(at + left)
+		case g.MustYield(t):
 			return true
+		case !slices.Contains(l.spared[g.Name], t.Candidate):
+			l.spared[g.Name] = append(l.spared[g.Name], t.Candidate)
 		}
-		lease.scheduleCheckBy(at + left)
 	}
 	return false
 }

@@ -54,6 +54,10 @@ type leaseTracker struct {
 	leasesToCheck []*candidateLease               // leases that the next update checks
 	liveness      view.Liveness                   // the result, on which decisions are based
 	expiries      []Expiry                        // tombstones that the next Poll requests
+
+	// spared has, by group, the holders whose release is overdue, and who keep their lease while they
+	// are healthy. Any record of the group may change that, since it may end a silence of all candidates.
+	spared map[string][]string
 }
 
 type candidateKey struct{ group, name string }
@@ -76,6 +80,7 @@ func (l *leaseTracker) reset() {
 	l.deadlines = indexheap.Heap[*candidateLease]{}
 	l.leasesToCheck = nil
 	l.expiries = nil
+	l.spared = map[string][]string{}
 	l.liveness = view.Liveness{
 		Stale:  map[view.Holder]time.Time{},
 		Lapsed: map[view.Holder]time.Time{},
@@ -115,11 +120,9 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 	}
 	l.awaitSigns(g, nil)
 
-	for key, leases := range l.leases {
+	for key := range l.leases {
 		if key.group == g.Name {
-			for _, lease := range leases {
-				l.checkSoon(lease)
-			}
+			l.checkCandidateSoon(g, key.name)
 		}
 	}
 }
@@ -157,6 +160,13 @@ func (l *leaseTracker) checkSoon(lease *candidateLease) {
 	}
 }
 
+// checkCandidateSoon queues the leases of all incarnations of a candidate.
+func (l *leaseTracker) checkCandidateSoon(g *view.Group, name string) {
+	for _, lease := range l.leases[candidateKey{g.Name, name}] {
+		l.checkSoon(lease)
+	}
+}
+
 // recordApplied updates the leases after a record was applied.
 func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	g := result.Group
@@ -166,6 +176,11 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 	if l.noteReport(r, result); result.Verdict != view.Applied {
 		return
 	}
+
+	for _, name := range l.spared[g.Name] {
+		l.checkCandidateSoon(g, name)
+	}
+	delete(l.spared, g.Name)
 
 	switch d := r.Event.Data.(type) {
 	case *journal.Join:
@@ -184,21 +199,16 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		}
 	case *journal.Yield, *journal.Release:
 		l.holderLease(g, result.Component.Term)
-	case *journal.Stale:
-		// A silent holder that has ignored a transfer may lose its
-		// lease now.
-		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
 	case *journal.Leave:
 		// Its lease is dropped now, or rule NoLeader would depend on the time of the next check.
 		l.checkSoon(l.leaseOf(g, d.Candidate, d.Incarnation))
+	case *journal.Revoke:
+		// So is that of a replaced process, if this was its last term.
+		if ended := result.Component.LastEndedTerm(); ended != nil {
+			l.checkCandidateSoon(g, ended.Candidate)
+		}
 	case *journal.Alert:
 		l.awaitSigns(g, result.Component)
-	case *journal.Clear:
-		// An alert for the whole group has ended. A holder that is now the only
-		// silent candidate may lose its lease.
-		if result.Component == nil {
-			l.trackGroup(g)
-		}
 	case *journal.Policy:
 		l.trackGroup(g)
 	}

@@ -38,6 +38,8 @@ func TestScenariosFollowTheRules(t *testing.T) {
 	files["forgotten"] = "testdata/model/a-forgotten-candidate-gets-another-chance.yaml"
 	files["failed grant"] = "testdata/model/a-failed-grant-does-not-resume.yaml"
 	files["common silence"] = "testdata/model/a-leave-begins-a-common-silence.yaml"
+	files["spared holder"] = "testdata/model/a-newcomer-ends-a-holders-grace.yaml"
+	files["replaced lease"] = "testdata/model/a-revoke-drops-a-replaced-lease.yaml"
 	for name, file := range files {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
