@@ -88,7 +88,7 @@ func (m *Model) hasLease(p Process) bool {
 // overdueSince returns the time from which rule NoLeader counts, or zero.
 func (m *Model) overdueSince(c *component) time.Time {
 	t, since := c.term, c.leaderlessSince
-	if t != nil && m.needsLeader(c) && m.hasLease(t.Process) && m.hasLeaseExpired(t) {
+	if t != nil && m.needsLeader(c) && !m.endedLeases[t.Process].wasDropped && m.hasLeaseExpired(t) {
 		since = earliestTime(since, latestTime(m.leaseEnd(t).Add(-time.Duration(m.policy.Lease.Duration)), t.beganAt, t.workingSince))
 	}
 	return earliestTime(since, m.crashLoopSince(c, !since.IsZero()))

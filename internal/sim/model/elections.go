@@ -16,6 +16,10 @@ import (
 // second: after a longer step, a newer heartbeat could hide an expiry.
 func (m *Model) Tick(now time.Time) {
 	m.now = now
+	for p, end := range m.endedLeases {
+		end.wasDropped = end.wasDropped || !m.hasLease(p)
+		m.endedLeases[p] = end
+	}
 	for _, c := range m.components {
 		if t := c.term; t != nil && !t.released && m.isManaged() {
 			m.endLeaseIfDue(t)

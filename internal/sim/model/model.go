@@ -60,6 +60,7 @@ type leaseEnd struct {
 	renewalBlockedAt  time.Time // when renewing it became impossible
 	heartbeatRevision uint64    // revision of the last heartbeat before that
 	upToEpoch         uint64    // terms with an epoch up to this one end with the lease
+	wasDropped        bool      // it has ceased to matter, and a later join does not bring it back
 }
 
 // component is a role that has one leader at a time.
