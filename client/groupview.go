@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
@@ -37,6 +38,7 @@ type groupView struct {
 
 	mu          sync.Mutex // protects the fields below
 	view        *view.View
+	advancedAt  time.Time     // when the view has got its newest record
 	caughtUp    bool          // the view has all records that were stored before Open
 	verdicts    []verdict     // recent verdicts, sorted by sequence
 	err         error         // why reading has stopped; nil while it goes on
@@ -63,6 +65,7 @@ func (g *groupView) apply(records []journal.Record, caughtUp bool) error {
 	for i := range records {
 		r := &records[i]
 		result := g.view.Apply(r)
+		g.advancedAt = time.Now()
 		g.verdicts = append(g.verdicts, verdict{
 			sequence: r.Sequence,
 			time:     g.view.Time(),
@@ -162,7 +165,8 @@ func (g *groupView) follow(
 		g.mu.Lock()
 		changed, readErr := g.viewChanged, g.err
 		caughtUp := g.caughtUp
-		current := standing.StateOf(g.view, g.group, candidate)
+		now := g.view.Time().Add(time.Since(g.advancedAt)) // by the journal's clock, or a little before
+		current, changesAt := standing.StateAt(g.view, g.group, candidate, now)
 		g.mu.Unlock()
 
 		if ctx.Err() != nil {
@@ -180,6 +184,7 @@ func (g *groupView) follow(
 
 		select {
 		case <-changed:
+		case <-sleep.Alarm(now, changesAt):
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

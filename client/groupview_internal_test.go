@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -39,6 +40,25 @@ func TestFollowWaitsUntilTheViewHasCaughtUp(t *testing.T) {
 	require.Empty(t, standings)
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
+}
+
+func TestFollowEndsTheTimeToStandBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, standings := newGroupView("flink"), make(chan Standing)
+		for i, data := range []journal.Data{
+			&journal.Join{Candidate: "jm-1", Incarnation: "1", Components: []string{"rest"}},
+			&journal.Join{Candidate: "jm-2", Incarnation: "1", Components: []string{"rest"}},
+			&journal.Exclude{Candidate: "jm-1", Order: journal.Order{Actor: "ada", Reason: "upgrade"}},
+		} {
+			e := journal.Event{ID: fmt.Sprint(i), Source: journal.SourceOf(data), Group: "flink", Data: data}
+			require.NoError(t, g.apply([]journal.Record{{Sequence: uint64(i + 1), Time: time.Unix(1000, 0), Event: e}}, true))
+		}
+		began := time.Now()
+		go func() { _ = g.follow(t.Context(), "jm-1", func(s Standing) error { standings <- s; return nil }) }()
+		require.NotEmpty(t, (<-standings).StandBack)
+		require.Empty(t, (<-standings).StandBack)
+		require.Equal(t, 30*time.Second, time.Since(began))
+	})
 }
 
 func TestVerdictsExpire(t *testing.T) {

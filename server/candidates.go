@@ -79,8 +79,8 @@ func (s *Server) getCandidate(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var current standing.Candidate
-	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
-		current = standing.StateOf(v, r.PathValue("group"), r.PathValue("candidate"))
+	reader.Read(func(v *view.View, now time.Time, _ view.Liveness) {
+		current, _ = standing.StateAt(v, r.PathValue("group"), r.PathValue("candidate"), now)
 	})
 	writeJSON(w, http.StatusOK, &current)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,22 @@ func (s *shardStory) shows(want string) {
 	require.Equal(s.tb, want, strings.Join(got, " "))
 }
 
+// transfers orders a transfer, for which the successor must give a sign of life.
+func (s *shardStory) transfers(component, to string, successor *shardHolder) {
+	e := journal.Event{ID: "transfer-" + component, Source: "operator/alice", Group: "shop", Component: component, Time: time.Now()}
+	e.Data = &journal.Transfer{To: to, Order: journal.Order{Actor: "alice", Reason: "even out the load"}}
+	_, err := s.log.Append(s.tb.Context(), e)
+	require.NoError(s.tb, err)
+	successor.ask()
+	virtual.Advance(time.Second)
+}
+
+func standsBackFrom(r *shardHolder) string {
+	locks := r.ask()
+	maps.DeleteFunc(locks, func(_ string, orders api.LockOrders) bool { return !orders.StandBack })
+	return strings.Join(slices.Sorted(maps.Keys(locks)), " ")
+}
+
 func TestManyLocksOfOneName(t *testing.T) {
 	for name, story := range map[string]func(t *testing.T, s *shardStory){
 		"500 steady locks add no records, and end with one resignation": func(t *testing.T, s *shardStory) {
@@ -167,6 +184,19 @@ func TestManyLocksOfOneName(t *testing.T) {
 			require.False(t, orders["m1"].StepDown || orders["m1"].StandBack)
 			require.Less(t, time.Since(began), 2*time.Second)
 		},
+		"two transfers at once reach their successors": func(t *testing.T, s *shardStory) {
+			c := s.process("c", "1")
+			c.ask()
+			s.transfers("m1", "b", s.b)
+			s.transfers("mailer", "c", c)
+			s.a.sets("m1", "").sets("mailer", "")
+			require.Equal(t, []string{"m1 mailer", "mailer", "m1"}, []string{standsBackFrom(s.a), standsBackFrom(s.b), standsBackFrom(c)})
+		},
+		"two processes swap their locks": func(t *testing.T, s *shardStory) {
+			s.transfers("m1", "b", s.b)
+			s.transfers("m2", "a", s.a)
+			require.Equal(t, []string{"m1", "m2"}, []string{standsBackFrom(s.a), standsBackFrom(s.b)})
+		},
 		"bad requests store nothing": func(t *testing.T, s *shardStory) {
 			s.addsNoRecords(func() {
 				for fields, want := range map[string]string{
@@ -192,7 +222,7 @@ func TestManyLocksOfOneName(t *testing.T) {
 			rule := func(name string) access.Rule {
 				return access.Rule{Role: "candidate", To: []string{"token:" + name}, Groups: []string{"shop"}, Components: []string{"m*"}}
 			}
-			control, tokens := newControl(t, rule("a"), rule("b"))
+			control, tokens := newControl(t, rule("a"), rule("b"), rule("c"))
 			s := &shardStory{lockStory: &lockStory{harness: start(t, options{access: control}), tokens: tokens}}
 			s.a, s.b = s.process("a", "1").sets("m1", "a1").sets("mailer", "a1"), s.process("b", "1").sets("m2", "b1")
 			s.a.once()

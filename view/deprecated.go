@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -67,13 +68,37 @@ func (c *Component) Expected() bool { return c.ExpectsLeader() }
 
 // Alone reports whether no other candidate could take over.
 //
-// Deprecated: use [Group.HasNoSuccessor].
+// Deprecated: use [Steering.HasNoSuccessor].
 func (g *Group) Alone(c *Component) bool { return g.HasNoSuccessor(c) }
+
+// HasNoSuccessor reports whether no other candidate could take over.
+//
+// Deprecated: use [Steering.HasNoSuccessor].
+func (g *Group) HasNoSuccessor(c *Component) bool { return g.steeringAtAlert(c).HasNoSuccessor(c) }
 
 // Covered reports whether a candidate can skip the election of a component.
 //
-// Deprecated: use [Group.CanSkipElection].
+// Deprecated: use [Steering.CanSkipElection].
 func (g *Group) Covered(c *Component, k *Candidate) bool { return g.CanSkipElection(c, k) }
+
+// CanSkipElection reports whether a candidate can skip the election of a component.
+//
+// Deprecated: use [Steering.CanSkipElection].
+func (g *Group) CanSkipElection(c *Component, k *Candidate) bool {
+	return g.steeringAtAlert(c).CanSkipElection(c, k)
+}
+
+// StandBackReason tells why a candidate must not contend for a component, or returns "".
+//
+// Deprecated: use [Steering.StandBackReason].
+func (g *Group) StandBackReason(c *Component, k *Candidate) string {
+	return g.steeringAtAlert(c).StandBackReason(c, k)
+}
+
+// steeringAtAlert serves the methods that take no time. The date of an alert is one that has certainly passed.
+func (g *Group) steeringAtAlert(c *Component) *Steering {
+	return g.SteeringAt(cmp.Or(c.lossPage(), &Alert{}).Since)
+}
 
 // Keeps reports whether journald writes a target.
 //

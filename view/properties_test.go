@@ -108,6 +108,12 @@ func applyByRules(v *view.View, rules int, r journal.Record) view.Result {
 	return v.Apply(&r)
 }
 
+// standingByRecords leaves out the end of a long gap's steering. Released clients take that from an alert, whose verdict is compared.
+func standingByRecords(v *view.View, group, candidate string) standing.Candidate {
+	s, _ := standing.StateAt(v, group, candidate, time.Time{})
+	return s
+}
+
 // Clients of 0.3.0 and 0.4.0 fold by versions 6 and 7 of the rules, and no second fold makes up for a difference.
 func TestClientsWithTermOrderAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -120,7 +126,7 @@ func TestClientsWithTermOrderAgree(t *testing.T) {
 			}
 			require.Equal(t, want.Group.Version, got.Group.Version)
 			for name := range got.Group.Candidates {
-				a, b := standing.StateOf(older, r.Event.Group, name), standing.StateOf(current, r.Event.Group, name)
+				a, b := standingByRecords(older, r.Event.Group, name), standingByRecords(current, r.Event.Group, name)
 				for i := range min(len(a.Terms), len(b.Terms)) {
 					a.Terms[i].Since = b.Terms[i].Since // times may be corrected
 				}
@@ -153,7 +159,7 @@ func TestReleasedClientsAgree(t *testing.T) {
 			}
 			require.Equal(t, old.Group.Version, result.Group.Version)
 			for name := range result.Group.Candidates {
-				want, got := standing.StateOf(released, r.Event.Group, name), standing.StateOf(current, r.Event.Group, name)
+				want, got := standingByRecords(released, r.Event.Group, name), standingByRecords(current, r.Event.Group, name)
 				require.Len(t, got.Terms, len(want.Terms))
 				for i := range got.Terms {
 					got.Terms[i].Since = want.Terms[i].Since

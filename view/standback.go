@@ -2,44 +2,20 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/policy"
 )
 
-// StandBackReason tells why a candidate must not contend for a component of an
-// external election, or returns "" (rule StandBack). The elector knows nothing
-// of an operator's orders, so they steer it only if the others stay out.
-//
-// The result changes only with records, not with the time. [Group.IsChosen] overrides it.
-func (g *Group) StandBackReason(c *Component, k *Candidate) string {
-	isHolder := func(k *Candidate) bool { return c.Term != nil && c.Term.Candidate == k.Name }
-	if g.Policy.Election == policy.Managed || isHolder(k) || isAlertActive(c.Alerts, alertNoLeader) {
-		return ""
-	}
-
-	if chosen := g.chosenSuccessor(c); chosen != nil && chosen != k {
-		return "leadership is being transferred to " + chosen.Name
-	}
-
-	// The holder does not count: if it crashes, its term stays open until another one wins.
-	canFollow := func(other *Candidate) bool {
-		return !isHolder(other) && other.isAvailable() && g.takesPartInElection(c, other)
-	}
-	if k.Excluded && slices.ContainsFunc(c.candidates, canFollow) {
-		return "an operator has excluded it"
-	}
-	return ""
-}
-
-// IsChosen reports whether a transfer is waiting for the candidate. It must then contend
-// for all its components, since one elector may decide them together.
+// IsChosen reports whether a transfer is waiting for the candidate. If one elector
+// may decide all its components together, it must then contend for all of them.
 func (g *Group) IsChosen(k *Candidate) bool {
 	return k.Joined != 0 && slices.ContainsFunc(k.Components, func(name string) bool { return g.chosenSuccessor(g.Components[name]) == k })
 }
 
 // MayHaveToStandBack reports whether an order concerns the candidate, so that
-// [Group.StandBackReason] can change with any record of the group.
+// [Steering.StandBackReason] can change with any record of the group.
 func (g *Group) MayHaveToStandBack(k *Candidate) bool {
 	isTransferred := func(name string) bool { return g.Components[name].orderedYield() != nil }
 	return g.Policy.Election != policy.Managed && (k.Excluded || (k.Joined != 0 && slices.ContainsFunc(k.Components, isTransferred)))
@@ -104,10 +80,31 @@ func (d *decider) yieldIfExcluded() {
 	// Taking the lock away would cost a lease of downtime for a leader that works.
 	successor := d.bestSuccessor()
 	// One elector may decide several components. If no other candidate has contended, they may all be dead.
-	if slices.ContainsFunc(d.group.LedBy(t.Candidate), func(c *Component) bool { return c.Term.notes().IsLastResort }) {
+	if slices.ContainsFunc(d.group.LedBy(t.Candidate), d.wasLastResort) {
 		successor = d.group.bestSuccessorIf(d.component, d.now, func(k *Candidate) bool { return k.JoinedAnew > t.Epoch })
 	}
 	if successor != "" && d.isYieldAllowed() && !d.group.YieldsByLockSeizure(d.component) {
 		d.orderYield(successor, t.Candidate+" was excluded when it was elected", t.notes().Exclusion, t.Epoch)
 	}
+}
+
+// wasLastResort reports whether the open term began when everybody was allowed to contend. The
+// term's note knows only of the alert NoLeader, which may come later than that, or not at all.
+func (d *decider) wasLastResort(c *Component) bool {
+	gap := d.group.gapBeforeTerm(c)
+	wasOverdue := !gap.IsZero() && c.Term.Since.Sub(gap) >= time.Duration(d.group.Policy.LeaderlessAfter)
+	return c.Term.notes().IsLastResort || (wasOverdue && !d.isAudit)
+}
+
+// gapBeforeTerm returns the start of the downtime in which the open term was granted, or zero if that is not known.
+func (g *Group) gapBeforeTerm(c *Component) time.Time {
+	switch wait, last := c.Term.notes().Wait, g.LastLeader(c); {
+	case c.Term.Began == 0:
+		return c.LeaderlessSince
+	case wait != nil && wait.Since != 0:
+		return wait.Start()
+	case last != nil:
+		return last.Until.timeOrZero()
+	}
+	return time.Time{}
 }

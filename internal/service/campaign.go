@@ -80,7 +80,7 @@ func (s *Service) Resign(ctx context.Context, key Key, r *api.Resignation) error
 	if err := s.admitCampaign(ctx, election, &api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}); err != nil {
 		return err
 	}
-	if s.currentCandidateState(key.Group, r.Candidate).Incarnation != r.Incarnation {
+	if current, _ := s.currentCandidateState(key.Group, r.Candidate); current.Incarnation != r.Incarnation {
 		if err := s.AwaitJournalEnd(ctx); err != nil {
 			return err
 		}
@@ -136,13 +136,13 @@ func (i *campaignInstance) watch(key Key, candidate string) (stop func()) {
 	}
 }
 
-func (i *campaignInstance) Read(read func(*view.View, view.Liveness)) {
+func (i *campaignInstance) Read(read func(*view.View, time.Time, view.Liveness)) {
 	if topics := i.service.leaderTopics; i.topic != nil {
 		topics.mu.Lock()
 		i.leaderChanged = i.topic.changed
 		topics.mu.Unlock()
 	}
-	i.service.opts.Projector.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) { read(v, live) })
+	i.service.opts.Projector.ReadLive(read)
 }
 
 func (i *campaignInstance) Reach(ctx context.Context, sequence uint64) bool {

@@ -49,7 +49,7 @@ func (s *Service) Renew(ctx context.Context, key alive.Key, request *api.Heartbe
 	renewed := api.HeartbeatResult{Revision: revision}
 	// Omit the state if the view is stale: it might show a term that has ended.
 	if withStanding && s.IsCurrent() {
-		current := s.currentCandidateState(key.Group, key.Candidate)
+		current, _ := s.currentCandidateState(key.Group, key.Candidate)
 		renewed.CandidateState = &current
 	}
 	return &renewed, nil

@@ -23,15 +23,10 @@ type CandidateWatch struct {
 // ends, out fails, or the journal is unreachable.
 func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate string, w CandidateWatch) {
 	var subscriber *candidateSubscriber
-	var lastSent standing.Candidate
-	s.opts.Projector.Read(func(v *view.View) {
-		// Subscribe and read the state under one lock of the view, so that no
-		// change is missed.
-		subscriber = s.subscriptions.subscribe(v, group, candidate)
-		lastSent = standing.StateOf(v, group, candidate)
-	})
+	s.opts.Projector.Read(func(v *view.View) { subscriber = s.subscriptions.subscribe(v, group, candidate) })
 	defer s.subscriptions.unsubscribe(subscriber)
 
+	lastSent, outdated := s.currentCandidateState(group, candidate)
 	if addJSON(out, "", lastSent.Sequence, &lastSent) != nil || out.Flush() != nil {
 		return
 	}
@@ -42,39 +37,45 @@ func (s *Service) WatchCandidate(ctx context.Context, out Sink, group, candidate
 	for {
 		select {
 		case <-subscriber.changed:
-			// Many terms take long to compare, on both sides, so let their changes gather.
-			if n := len(lastSent.Terms); n >= manyTerms {
-				sleep.For(ctx, time.Until(comparedAt.Add(time.Duration(n)*pausePerTerm)))
-			}
-			comparedAt = time.Now()
-
-			// A notification means only that the state may have changed.
-			current := s.currentCandidateState(group, candidate)
-			if standing.Same(current, lastSent) {
-				continue
-			}
-			name, state := "", any(&current)
-			if w.OnlyChanges {
-				name, state = api.Changes, new(standing.Diff(lastSent, current))
-			}
-			if addJSON(out, name, current.Sequence, state) != nil || out.Flush() != nil {
-				return
-			}
-			lastSent = current
+		case <-outdated:
 		case <-keepAlive.C:
 			keepAlive.Reset(nextKeepAlive(w.KeepAliveEvery))
 			if s.keepAlive(out) != nil {
 				return
 			}
+			continue
 		case <-ctx.Done():
 			return
 		}
+
+		// Many terms take long to compare, on both sides, so let their changes gather.
+		if n := len(lastSent.Terms); n >= manyTerms {
+			sleep.For(ctx, time.Until(comparedAt.Add(time.Duration(n)*pausePerTerm)))
+		}
+		comparedAt = time.Now()
+
+		// A notification means only that the state may have changed.
+		var current standing.Candidate
+		if current, outdated = s.currentCandidateState(group, candidate); standing.Same(current, lastSent) {
+			continue
+		}
+		name, state := "", any(&current)
+		if w.OnlyChanges {
+			name, state = api.Changes, new(standing.Diff(lastSent, current))
+		}
+		if addJSON(out, name, current.Sequence, state) != nil || out.Flush() != nil {
+			return
+		}
+		lastSent = current
 	}
 }
 
-// currentCandidateState returns the current state of a candidate: whether it
-// has joined, and which terms it holds.
-func (s *Service) currentCandidateState(group, candidate string) (current standing.Candidate) {
-	s.opts.Projector.Read(func(v *view.View) { current = standing.StateOf(v, group, candidate) })
-	return current
+// currentCandidateState returns the state of a candidate, and a channel that receives when time alone has changed it.
+func (s *Service) currentCandidateState(group, candidate string) (current standing.Candidate, outdated <-chan time.Time) {
+	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, _ view.Liveness) {
+		var changesAt time.Time
+		current, changesAt = standing.StateAt(v, group, candidate, now)
+		outdated = sleep.Alarm(now, changesAt)
+	})
+	return current, outdated
 }

@@ -47,8 +47,8 @@ func newCandidateSubscriptions() *candidateSubscriptions {
 	return &candidateSubscriptions{groups: map[string]*groupSubscribers{}}
 }
 
-// subscribe adds a subscriber. The caller must hold the lock of the view until
-// it has read the state of the candidate, so that it misses no change.
+// subscribe adds a subscriber. The caller must hold the lock of the view, and
+// read the state of the candidate only afterwards, so that it misses no change.
 func (s *candidateSubscriptions) subscribe(v *view.View, group, candidate string) *candidateSubscriber {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -118,25 +118,35 @@ func (w *world) orderedYield(group, component string, decision journal.Decision)
 }
 
 func (w *world) subscribe(group, candidate string) *testSubscriber {
-	return &testSubscriber{w.subscriptions.subscribe(w.v, group, candidate), standing.StateOf(w.v, group, candidate), 0}
+	f := &testSubscriber{candidateSubscriber: w.subscriptions.subscribe(w.v, group, candidate)}
+	f.read(w.v)
+	return f
 }
 
 // testSubscriber is a subscriber with the standing that it has read last.
 type testSubscriber struct {
 	*candidateSubscriber
-	sent  standing.Candidate
-	wakes int
+	sent      standing.Candidate
+	changesAt time.Time
+	wakes     int
 }
 
-// refresh reads the standing if the subscriber was notified, and reports
-// whether it was.
+func (f *testSubscriber) read(v *view.View) {
+	f.sent, f.changesAt = standing.StateAt(v, f.group, f.candidate, v.Time())
+}
+
+// refresh reads the standing if it is outdated or the subscriber was notified, and
+// reports whether it was notified.
 func (f *testSubscriber) refresh(v *view.View) bool {
 	select {
 	case <-f.changed:
-		f.sent = standing.StateOf(v, f.group, f.candidate)
+		f.read(v)
 		f.wakes++
 		return true
 	default:
+		if !f.changesAt.IsZero() && !f.changesAt.After(v.Time()) {
+			f.read(v)
+		}
 		return false
 	}
 }

@@ -110,17 +110,26 @@ type Yield struct {
 // unknown is the value for a health or a readiness that was never reported.
 const unknown = "unknown"
 
-// StateOf returns the state of a candidate. A group or candidate that the view
-// doesn't have is treated as a candidate that has not joined. The time depends
-// on the number of the candidate's terms, not on the size of the group.
+// StateOf is [StateAt] for the time of the view's newest record.
 func StateOf(v *view.View, group, candidate string) Candidate {
-	s := Candidate{Sequence: v.Sequence(), Time: v.Time(), Candidate: candidate, Health: unknown}
+	s, _ := StateAt(v, group, candidate, v.Time())
+	return s
+}
+
+// StateAt returns the state of a candidate at a time by the journal's clock, and the
+// later time at which that changes without a new record, or zero.
+//
+// A group or candidate that the view doesn't have is treated as a candidate that has not
+// joined. The cost depends on the number of the candidate's terms, not on the size of the group.
+func StateAt(v *view.View, group, candidate string, now time.Time) (s Candidate, changesAt time.Time) {
+	s = Candidate{Sequence: v.Sequence(), Time: v.Time(), Candidate: candidate, Health: unknown}
 	g := v.Group(group)
 	if g == nil {
 		s.Policy = policy.Default()
-		return s
+		return s, time.Time{}
 	}
 
+	steering := g.SteeringAt(now)
 	s.Policy, s.External = g.Policy, g.Policy.Election != policy.Managed && hasHadTerm(g)
 	if k := g.Candidates[candidate]; k != nil {
 		s.Incarnation = k.Incarnation
@@ -128,7 +137,7 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 		s.Called, s.Job = k.Called, jobOf(g, k)
 		s.Health = cmp.Or(k.Rank, unknown)
 		if g.Policy.Election != policy.Managed && !g.IsChosen(k) {
-			s.Covered, s.StandBack = coveredComponents(g, k), standBackReasons(g, k)
+			s.Covered, s.StandBack = coveredComponents(g, k, steering), standBackReasons(g, k, steering)
 			if len(k.Components) > 0 && strings.HasPrefix(k.Components[0], "leases/") {
 				s.Leases = slices.Clone(k.Components)
 			}
@@ -141,10 +150,10 @@ func StateOf(v *view.View, group, candidate string) Candidate {
 	for _, c := range led {
 		// A client reports a term again that its standing lacks. So after a restore, only one that still leads gives news.
 		if !c.IsFromBackup() || c.Term.Yield != nil {
-			s.Terms = append(s.Terms, newTerm(g, c))
+			s.Terms = append(s.Terms, newTerm(g, c, steering))
 		}
 	}
-	return s
+	return s, steering.ChangesAt()
 }
 
 func hasHadTerm(g *view.Group) bool {
@@ -165,21 +174,21 @@ func (s *Candidate) IsExternal() bool {
 
 // coveredComponents returns the components that another candidate can take
 // over, if this candidate has yielded or must yield.
-func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
+func coveredComponents(g *view.Group, k *view.Candidate, steering *view.Steering) (names []string) {
 	mustYield := func(c *view.Component) bool {
 		return c.Term != nil && c.Term.Candidate == k.Name && c.Term.Yield != nil
 	}
 
 	for _, name := range k.Components {
 		c := g.Components[name]
-		if c != nil && (k.HeldDown != nil || mustYield(c)) && g.CanSkipElection(c, k) {
+		if c != nil && (k.HeldDown != nil || mustYield(c)) && steering.CanSkipElection(c, k) {
 			names = append(names, name)
 		}
 	}
 
 	// A candidate can also lead components for which it has not joined.
 	for _, c := range g.LedBy(k.Name) {
-		if mustYield(c) && g.CanSkipElection(c, k) {
+		if mustYield(c) && steering.CanSkipElection(c, k) {
 			names = append(names, c.Name)
 		}
 	}
@@ -188,12 +197,12 @@ func coveredComponents(g *view.Group, k *view.Candidate) (names []string) {
 	return slices.Compact(names)
 }
 
-func standBackReasons(g *view.Group, k *view.Candidate) (reasons map[string]string) {
+func standBackReasons(g *view.Group, k *view.Candidate, steering *view.Steering) (reasons map[string]string) {
 	if k.Joined == 0 {
 		return nil
 	}
 	for _, name := range k.Components {
-		if reason := g.StandBackReason(g.Components[name], k); reason != "" {
+		if reason := steering.StandBackReason(g.Components[name], k); reason != "" {
 			if reasons == nil {
 				reasons = map[string]string{}
 			}
@@ -204,7 +213,7 @@ func standBackReasons(g *view.Group, k *view.Candidate) (reasons map[string]stri
 }
 
 // newTerm returns the open term of a component.
-func newTerm(g *view.Group, c *view.Component) Term {
+func newTerm(g *view.Group, c *view.Component, steering *view.Steering) Term {
 	t := c.Term
 	term := Term{
 		Component:   c.Name,
@@ -215,7 +224,7 @@ func newTerm(g *view.Group, c *view.Component) Term {
 		Confirmed:   t.Confirmed,
 		Ready:       cmp.Or(t.Ready, unknown),
 		Released:    t.Released,
-		Alone:       g.Policy.Election == policy.Managed && g.HasNoSuccessor(c),
+		Alone:       g.Policy.Election == policy.Managed && steering.HasNoSuccessor(c),
 	}
 
 	for _, a := range t.Attempts {

@@ -155,7 +155,7 @@ func TestStandBack(t *testing.T) {
 	s.append("", &journal.Join{Candidate: "a", Incarnation: "2", Components: []string{"rest"}})
 	requireStandBack("c")
 	s.append("rest", &journal.Alert{Name: "NoLeader", Reason: "test", Decision: decide()})
-	requireStandBack()
+	requireStandBack("c")
 }
 
 // A component is covered for a candidate that yielded while another candidate,
@@ -195,7 +195,7 @@ func TestCovered(t *testing.T) {
 	s.append("", &journal.Leave{Candidate: "c", Incarnation: "1", Reason: "shutdown"})
 	requireCovered("b") // a yielded first, so it does not rely on b
 	s.append("rest", &journal.Alert{Name: "NoLeader", Reason: "test", Decision: newDecision()})
-	requireCovered() // after NoLeader every candidate takes part
+	requireCovered("b")
 }
 
 // One election decides several components, such as the jobs of a Flink cluster.
@@ -272,7 +272,9 @@ func TestAlone(t *testing.T) {
 	s.append("", &journal.Health{Candidate: "b", Incarnation: "1", Check: "disk", Run: 3, Status: "pass"})
 	requireAlone(false, "b has reported again")
 	s.append("rest", &journal.Alert{Name: "NoLeader", Reason: "test", Decision: newDecision()})
-	requireAlone(true, "no candidate has taken over")
+	requireAlone(false, "the gap is short")
+	later, _ := standing.StateAt(s.v, "flink", "a", s.v.Time().Add(time.Minute))
+	require.True(t, later.Terms[0].Alone, "no candidate has taken over")
 }
 
 // A forced transfer covers a component even if the new leader is not fit.
@@ -293,4 +295,55 @@ func TestCoveredByForcedTransfer(t *testing.T) {
 	require.Equal(t, []string{"rest"}, s.standingOf("a").Covered)
 	s.append("rest", &journal.Grant{Candidate: "b", Session: "B1"})
 	require.Empty(t, s.standingOf("a").Covered)
+}
+
+func TestEverybodyContendsInALongGap(t *testing.T) {
+	const leaderlessAfter = 30 * time.Second
+	// Each begins a gap, and returns the sequence of the record that dates it.
+	for name, beginGap := range map[string]func(s *testJournal) uint64{
+		"a free lock": func(s *testJournal) uint64 { return s.append("rest", &journal.Revoke{Session: "A1", Reason: "lost"}) },
+		"a holder that has stopped": func(s *testJournal) uint64 {
+			return s.append("rest", &journal.Release{Session: "A1", Reason: "resigned"})
+		},
+		"a holder that has left": func(s *testJournal) uint64 {
+			return s.append("", &journal.Leave{Candidate: "a", Incarnation: "1", Reason: "shutdown"})
+		},
+		"a holder that does not confirm": func(s *testJournal) uint64 {
+			lost := s.append("rest", &journal.Revoke{Session: "A1", Reason: "lost"})
+			s.append("rest", &journal.Grant{Candidate: "a", Session: "A2"})
+			return lost
+		},
+		"a silent holder": func(s *testJournal) uint64 {
+			lastSign, epoch := s.v.Sequence(), uint64(1)
+			decision := journal.Decision{Projector: epoch, Basis: s.v.Group("flink").Version}
+			s.append("rest", &journal.Alert{Name: "LeaderSilent", Reason: "test", Proven: recordTime(lastSign), Decision: decision})
+			return lastSign
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := &testJournal{t, view.New()}
+			s.append("", &journal.Takeover{Instance: "journald-0", Rules: view.Rules})
+			for _, name := range []string{"a", "b", "c"} {
+				s.append("", &journal.Join{Candidate: name, Incarnation: "1", Components: []string{"rest"}})
+			}
+			s.append("rest", &journal.Grant{Candidate: "a", Session: "A1"})
+			s.append("rest", &journal.Confirm{Candidate: "a", Session: "A1", Address: "a:80", Attempt: 1})
+			s.append("", &journal.Exclude{Candidate: "c", Order: journal.Order{Actor: "ada", Reason: "upgrade"}})
+			standsBackAt := func(now time.Time) (bool, time.Time) {
+				state, changesAt := standing.StateAt(s.v, "flink", "c", now)
+				return state.StandBack["rest"] != "", changesAt
+			}
+			standsBack, changesAt := standsBackAt(s.v.Time().Add(time.Hour))
+			require.True(t, standsBack)
+			require.Zero(t, changesAt)
+
+			overdue := recordTime(beginGap(s)).Add(leaderlessAfter)
+			standsBack, changesAt = standsBackAt(overdue.Add(-time.Nanosecond))
+			require.True(t, standsBack)
+			require.Equal(t, overdue, changesAt)
+			standsBack, changesAt = standsBackAt(overdue)
+			require.False(t, standsBack)
+			require.Zero(t, changesAt)
+		})
+	}
 }

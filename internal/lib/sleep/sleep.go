@@ -24,3 +24,11 @@ func Aligned(d, step time.Duration) time.Duration {
 	end := time.Now().Add(d)
 	return d - end.Sub(end.Truncate(step))
 }
+
+// Alarm returns a channel that receives when a clock that now shows now reaches at. If at is zero, it never does.
+func Alarm(now, at time.Time) <-chan time.Time {
+	if at.IsZero() {
+		return nil
+	}
+	return time.After(at.Sub(now))
+}

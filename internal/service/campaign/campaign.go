@@ -25,8 +25,8 @@ import (
 
 // Instance is the journald that has received a request.
 type Instance interface {
-	// Read passes the view, which may lag by any time.
-	Read(read func(*view.View, view.Liveness))
+	// Read passes the view, which may lag by any time, and the time by the journal's clock.
+	Read(read func(*view.View, time.Time, view.Liveness))
 	// Reach reports whether the view has got a record before ctx has ended.
 	Reach(ctx context.Context, sequence uint64) bool
 	// CatchUp returns when the view has all records from before the call.

@@ -158,7 +158,7 @@ func (c *caller) reportHealth(ctx context.Context, interval time.Duration) {
 func (e Election) Resign(ctx context.Context, r *api.Resignation) (err error) {
 	c := &caller{Election: e, Campaign: api.Campaign{Candidate: r.Candidate, Incarnation: r.Incarnation}}
 	leave := &journal.Leave{Candidate: r.Candidate, Incarnation: r.Incarnation, Reason: asReason(cmp.Or(r.Reason, "shutdown"))}
-	e.Read(func(v *view.View, _ view.Liveness) {
+	e.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g := v.Group(e.Group); g != nil && g.Candidates[r.Candidate] != nil {
 			c.readGroup(g)
 			if k := g.Candidates[r.Candidate]; g.Policy.Election == policy.Managed || !slices.Contains(k.Components, e.Component) {

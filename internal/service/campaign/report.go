@@ -91,12 +91,23 @@ func (all reports) awaitNews(ctx context.Context) error {
 	for _, r := range all {
 		wait = min(wait, r.facts().interval())
 	}
-	for wait > 0 && !all.some((*lockFacts).hasNews) && first.awaitChange(ctx, first.next.at.Add(wait)) {
+	for wait > 0 && !all.some((*lockFacts).hasNews) && all.awaitChange(ctx, first.next.at.Add(wait)) {
 		if err := all.look(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// awaitChange also reports the end of the time to stand back, which no record marks.
+func (all reports) awaitChange(ctx context.Context, until time.Time) bool {
+	wake := until
+	for _, r := range all {
+		if !r.standBackUntil.IsZero() && r.standBackUntil.Before(wake) {
+			wake = r.standBackUntil
+		}
+	}
+	return all[0].awaitChange(ctx, wake) || (wake.Before(until) && !wake.After(time.Now()))
 }
 
 // look reads the state of all locks, also after an error.

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
@@ -80,7 +81,7 @@ func (e Election) componentsOf(candidate string, reported map[string]api.Holding
 			names = append(names, name)
 		}
 	}
-	e.Read(func(v *view.View, _ view.Liveness) {
+	e.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
 		if g := v.Group(e.Group); g != nil && g.Candidates[candidate] != nil {
 			for _, name := range g.Candidates[candidate].Components {
 				add(name)

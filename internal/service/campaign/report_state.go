@@ -20,7 +20,9 @@ type lockState struct {
 	hasGroup      bool
 	hasOtherLocks bool // than those of its last join
 	isFromBackup  bool
-	standBack     string // the reason, if the caller must
+
+	standBack      string    // the reason, if the caller must
+	standBackUntil time.Time // by this instance's clock; zero unless a gap has begun
 
 	epoch    uint64 // of the newest term
 	termMark uint64 // changes when a term begins or ends
@@ -58,14 +60,14 @@ func asReported(session string) string {
 
 // look reads the state, and returns an error if the caller can't be a candidate.
 func (r *report) look() (err error) {
-	r.Read(func(v *view.View, _ view.Liveness) {
+	r.Read(func(v *view.View, now time.Time, _ view.Liveness) {
 		var g *view.Group
 		g, err = r.readView(v)
 		if r.lockState = (lockState{hasGroup: g != nil, isComparable: true}); g == nil {
 			return
 		}
 		if c := g.Components[r.Component]; c != nil {
-			r.readComponent(g, c)
+			r.readComponent(g, c, now)
 			r.readTwin(v, c)
 		}
 		if !feature.TwoHolders.In(v.Rules()) {
@@ -79,7 +81,7 @@ func (r *report) look() (err error) {
 	return err
 }
 
-func (r *report) readComponent(g *view.Group, c *view.Component) {
+func (r *report) readComponent(g *view.Group, c *view.Component, now time.Time) {
 	r.isFromBackup = c.IsFromBackup()
 	r.epoch, r.termMark = c.Epoch, 2*c.Epoch
 	if c.Term != nil {
@@ -93,7 +95,7 @@ func (r *report) readComponent(g *view.Group, c *view.Component) {
 		r.readSessions(c)
 	}
 	if r.isMember {
-		r.standBack = r.standBackReason(g, c)
+		r.readSteering(g, c, now)
 		r.readOverlaps(c)
 	}
 	if r.isMember && r.request.Session == "" && r.last.heldAt != 0 && c.Handover != nil {
@@ -193,21 +195,21 @@ func (r *report) readSessions(c *view.Component) {
 	}
 }
 
-// standBackReason combines the covered and standBack of a standing, as the Go package does.
-func (r *report) standBackReason(g *view.Group, c *view.Component) string {
-	k := g.Candidates[r.Candidate]
+// readSteering combines the covered and standBack of a standing, as the Go package does. But each
+// reported lock has its own elector, so the successor for one lock stands back from the transfer of another.
+func (r *report) readSteering(g *view.Group, c *view.Component, now time.Time) {
 	if r.facts().holds() && !r.facts().mustStepDown() {
-		return ""
+		return
 	}
-	if reason := g.StandBackReason(c, k); reason != "" && !g.IsChosen(k) {
-		return reason
+	k, steering := g.Candidates[r.Candidate], g.SteeringAt(now)
+	_, isHeldDown := g.HeldDownAt(k, now)
+	hasYielded := (r.term != nil && r.term.Yield != nil) || (isHeldDown && k.HeldDown != nil && !g.IsChosen(k))
+	if r.standBack = steering.StandBackReason(c, k); r.standBack == "" && hasYielded && steering.CanSkipElection(c, k) {
+		r.standBack = "it has stepped down, and another candidate can take over"
 	}
-	_, isHeldDown := g.HeldDownAt(k, time.Now())
-	hasYielded := (isHeldDown && k.HeldDown != nil) || (r.term != nil && r.term.Yield != nil)
-	if hasYielded && g.CanSkipElection(c, k) && !g.IsChosen(k) {
-		return "it has stepped down, and another candidate can take over"
+	if at := steering.ChangesAt(); !at.IsZero() {
+		r.standBackUntil = time.Now().Add(at.Sub(now))
 	}
-	return ""
 }
 
 func (r *report) refusal(g *view.Group) error {

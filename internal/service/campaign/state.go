@@ -71,7 +71,7 @@ func (s *state) heartbeatInterval() time.Duration {
 
 // look reads the state, and returns an error if the caller can't be a candidate.
 func (c *call) look() (err error) {
-	c.Read(func(v *view.View, live view.Liveness) {
+	c.Read(func(v *view.View, _ time.Time, live view.Liveness) {
 		var g *view.Group
 		if g, err = c.readView(v); g == nil {
 			return
