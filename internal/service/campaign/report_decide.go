@@ -72,10 +72,10 @@ func (f *lockFacts) nextEvent() (journal.Data, step) {
 // isOvertaken reports whether a resignation has come before the grant of this request.
 func (f *lockFacts) isOvertaken() bool { return f.granted != "" && f.joined == 0 && f.isOpen }
 
-// needsCurrentView reports whether the next event is a grant for which a view that lags may lack a rival.
+// needsCurrentView reports whether the next event is a grant for which a view that lags may lack a rival, or a fall of the revisions.
 func (f *lockFacts) needsCurrentView() bool {
 	data, done := f.nextEvent()
-	return data != nil && done == stepGrant && !f.winsByRevision()
+	return data != nil && done == stepGrant && (!f.winsByRevision() || f.mayFall)
 }
 
 func (f *lockFacts) whyLetGo() string {
@@ -118,14 +118,14 @@ func (f *lockFacts) isLower() bool  { return f.Lock != nil && f.Lock.Revision < 
 func (f *lockFacts) isHigher() bool { return f.Lock != nil && f.Lock.Revision > f.highest }
 
 // winsByRevision reports whether the lock's revision shows a new session to be the latest. Then the journal decides
-// its grant rightly whatever this view lacks.
+// its grant rightly whatever this view lacks. After a fall, a high revision may be one of the lock's former store.
 func (f *lockFacts) winsByRevision() bool {
-	return !f.isKnown && !f.isOpen && f.isComparable && f.isHigher()
+	return !f.isKnown && !f.isOpen && f.isComparable && f.isHigher() && !f.hasFallen
 }
 
 // mayPredateTerm reports whether nothing proves that the request was made after the newest term began.
 func (f *lockFacts) mayPredateTerm() bool {
-	return !f.isOpen && !f.isHigher() && f.last.sequence < f.epoch
+	return !f.isOpen && !f.winsByRevision() && f.last.sequence < f.epoch
 }
 
 func (f *lockFacts) mustGrant() bool { return f.hasClaim() && !f.mayPredateTerm() }

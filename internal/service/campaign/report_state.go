@@ -29,6 +29,8 @@ type lockState struct {
 
 	isComparable bool   // the caller's revision can be compared with that of the newest term, if there is one
 	highest      uint64 // of all revisions with the caller's kind
+	hasFallen    bool   // a lower revision was accepted once, so the lock's store was rebuilt
+	mayFall      bool   // a holder with a lower revision keeps reporting
 
 	isKnown bool   // the journal has had the reported session
 	isOpen  bool   // it is that of the open term
@@ -167,6 +169,12 @@ func (r *report) readRevisions(c *view.Component) {
 	for _, known := range c.Locks {
 		if known.Kind == r.request.Lock.Kind {
 			r.highest = known.Revision
+		}
+	}
+	if e := c.Evidence; e != nil {
+		r.hasFallen = e.FellAt != 0
+		for i := range e.Claims {
+			r.mayFall = r.mayFall || (e.Claims[i].Insists != 0 && !e.Claims[i].IsOver)
 		}
 	}
 }
