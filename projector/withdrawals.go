@@ -10,8 +10,6 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/ending"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/journal/words"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -25,6 +23,7 @@ type withdrawal struct {
 	component *view.Component
 	sequence  uint64
 	data      journal.Data // nil until it is read
+	sentAt    time.Time
 
 	overSince   time.Time // by this instance's own clock; zero unless [Core.isOverForGood]
 	isRemovable bool      // that has lasted for the grace period
@@ -35,7 +34,7 @@ type withdrawal struct {
 // noteWithdrawal is called with each record about a component.
 func (c *Core) noteWithdrawal(g *view.Group, component *view.Component, r *journal.Record) {
 	if i := component.Intent; c.reviewsWithdrawals && i != nil && i.Leader == nil && i.Sequence == r.Sequence {
-		c.withdrawals[i.Sequence] = &withdrawal{group: g, component: component, sequence: i.Sequence, data: r.Event.Data}
+		c.withdrawals[i.Sequence] = &withdrawal{group: g, component: component, sequence: i.Sequence, data: r.Event.Data, sentAt: r.Event.Time}
 		c.settleOpenTerm(c.withdrawals[i.Sequence]) // at once, or an agent's return would resume a term without an address
 	}
 }
@@ -77,7 +76,7 @@ func (p *Projector) readWithdrawals(ctx context.Context) (records []journal.Reco
 	var unread []uint64
 	p.Read(func(*view.View) {
 		for sequence, w := range p.core.withdrawals {
-			if canRead && w.data == nil && w.component.HasEnded() && !w.isObsolete() {
+			if canRead && w.data == nil && (w.component.HasEnded() || w.hasLeftTermOpen()) && !w.isObsolete() {
 				unread = append(unread, sequence)
 			}
 		}
@@ -100,7 +99,7 @@ func (p *Projector) readWithdrawals(ctx context.Context) (records []journal.Reco
 func (c *Core) reviewWithdrawals(read []journal.Record) {
 	for i := range read {
 		if w := c.withdrawals[read[i].Sequence]; w != nil {
-			w.data = read[i].Event.Data
+			w.data, w.sentAt = read[i].Event.Data, read[i].Event.Time
 		}
 	}
 	maps.DeleteFunc(c.withdrawals, func(_ uint64, w *withdrawal) bool { return w.isObsolete() })
@@ -117,63 +116,4 @@ func (w *withdrawal) isObsolete() bool {
 		return true
 	}
 	return c.Term == nil && c.Name != ending.Dispatcher && !ending.HasObjects(w.group.Targets, c)
-}
-
-// settleOpenTerm handles a term that has outlasted its address (rules Republish and ForgottenTerm).
-// The events are no decisions, so older versions apply and verify them like those of a service.
-func (c *Core) settleOpenTerm(w *withdrawal) {
-	g, t := w.group, w.component.Term
-	var data journal.Data
-	switch {
-	case t == nil || w.hasSettledTerm:
-		return
-	case c.hasOutlivedGoodbye(w):
-		data = reconfirmation(t, w.component.Intent.Before)
-	case !ending.IsForget(c.endOf(w.component).data) || w.component.FromObserver() || c.mayHoldLease(g, t):
-		return
-	case g.HolderLeft(t) != 0:
-		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: "shutdown"}
-	case g.Candidates[t.Candidate] != nil && !g.Candidates[t.Candidate].SilentSince().IsZero():
-		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: words.Expired}
-	default:
-		return
-	}
-	w.hasSettledTerm = true
-	c.queueBatch(pendingBatch{}, []journal.Event{{
-		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
-		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
-	}})
-}
-
-// hasOutlivedGoodbye reports whether journald itself has withdrawn the address of the open term, as 0.5.0 did after an
-// agent's leave, and has heard the holder since. Only a sign of life to this instance counts, since an older one may be months old.
-func (c *Core) hasOutlivedGoodbye(w *withdrawal) bool {
-	g, t, i := w.group, w.component.Term, w.component.Intent
-	if !i.Ended || i.Before == nil || i.Before.Session != t.Session || t.Released || w.component.IsFromBackup() {
-		return false
-	}
-	var heard uint64
-	if k := g.Candidates[t.Candidate]; k != nil && t.Stopped == 0 {
-		heartbeat, _ := c.leases.lastHeartbeat(g.Reporter(t))
-		heard = max(heartbeat, k.Spoke)
-	}
-	if t.Notes != nil {
-		heard = max(heard, t.Notes.RepeatedBy)
-	}
-	return heard >= max(w.sequence, c.takeoverSequence)
-}
-
-func reconfirmation(t *view.Term, info *journal.LeaderInfo) *journal.Confirm {
-	d := &journal.Confirm{Session: t.Session, Candidate: t.Candidate, Address: info.Address, Properties: info.Properties, Attempt: 1}
-	for _, last := range t.Attempts {
-		if last.Candidate == t.Candidate {
-			d.Attempt = last.Attempt + 1
-		}
-	}
-	return d
-}
-
-// mayHoldLease reports whether the end of a term could start a successor beside its holder (invariant ExclusiveLease).
-func (c *Core) mayHoldLease(g *view.Group, t *view.Term) bool {
-	return g.Policy.Election == policy.Managed && !t.Released && c.leases.liveness.Ended[g.Reporter(t)].Sequence < t.Epoch
 }

@@ -186,6 +186,26 @@ func TestForgetEndsTheAlertsOfADeadLeader(t *testing.T) {
 	}
 }
 
+// The instance that has stored the order may be gone before it has settled the term.
+func TestNextInstanceSettlesAForgottenTerm(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		object := r.addGroup("shop", "web", policy.Default())
+		r.play("restart; a leads shop/web 1")
+		order := &journal.Withdraw{Session: "1", Ends: true, Actor: "alice", Reason: "retired"}
+		standby := &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"web"}}
+		_, err := r.journald.Log.Append(t.Context(), // the takeover keeps the running instance from acting on the order
+			journal.Event{ID: "1", Source: "projector/two", Group: "_", Data: &journal.Takeover{Instance: "two", Rules: view.Rules}},
+			journal.Event{ID: "2", Source: "operator/alice", Group: "shop", Component: "web", Data: order},
+			journal.Event{ID: "3", Source: "candidate/b", Group: "shop", Data: standby})
+		require.NoError(t, err)
+		r.play("restart; wait 6s")
+		require.Contains(t, r.try("a publish grant shop/web candidate=a session=1").out, "stale")
+		r.play("a leads shop/web 2; root verify")
+		require.Equal(t, "a:80", shownIn(object, "web"))
+	})
+}
+
 // Otherwise the election would count as led, although clients find no address.
 func TestAgentThatReturnsJustAfterForgetPages(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {

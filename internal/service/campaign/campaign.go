@@ -83,6 +83,9 @@ func (e Election) Campaign(ctx context.Context, request *api.Campaign) (*api.Cam
 	if err := c.renew(ctx); err != nil {
 		return nil, err
 	}
+	if c.isForgotten && c.isNewest && c.leads() {
+		c.resumeElection(ctx)
+	}
 	if c.hasForked() && c.leads() {
 		c.reportTwin(ctx, c.interval())
 	}

@@ -87,6 +87,15 @@ func (c *call) join(ctx context.Context) error {
 	return nil
 }
 
+// resumeElection joins again, which undoes the end of an election. A failure costs no lease, and the next request tries again.
+func (c *call) resumeElection(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, min(decisionWait, c.interval()))
+	defer cancel()
+	if err := c.join(ctx); err != nil {
+		c.warn("the journal has not acknowledged that this election goes on after `forget`")
+	}
+}
+
 func (c *call) releaseIfStopped(ctx context.Context) error {
 	if !c.hasStopped() {
 		return nil

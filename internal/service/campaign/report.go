@@ -184,7 +184,8 @@ func (all reports) takeTurn(ctx context.Context) error {
 		if err == nil && !r.isNewest && key.Incarnation == r.holder && key.Until == 0 && key.Run != 0 && key.Run < r.request.Serial {
 			_, err = r.beat(ctx, key.Revision)
 		}
-		if err == nil && r.isNewest && r.hasOtherLocks {
+		isForgotten := func(f *lockFacts) bool { return f.holds() && f.isForgotten } // a join brings the election back
+		if err == nil && r.isNewest && (r.hasOtherLocks || all.some(isForgotten)) {
 			return r.join(ctx)
 		}
 		return err

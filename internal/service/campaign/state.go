@@ -29,6 +29,7 @@ type state struct {
 	term          *view.Term // the caller's, until it is released
 	hasLapsed     bool       // this instance has seen the lease of that term expire
 	published     string     // the address of that term
+	isForgotten   bool       // that term works, although `forget` has ended its election
 	namesakeEpoch uint64     // the newest unreleased term of another process with this name
 	lapsedEpoch   uint64     // the newest of those that has no lease to protect
 
@@ -146,6 +147,7 @@ func (c *caller) readOwnTerm(component *view.Component) {
 	c.term.Attempts = slices.Clone(c.term.Attempts)
 	if info := component.Leader(); info != nil {
 		c.published = info.Address
+		c.isForgotten = component.HasEnded() && info.Session == c.term.Session
 	}
 }
 

@@ -1,0 +1,114 @@
+package projector
+
+import (
+	"fmt"
+
+	"github.com/leadership-journal/journald/internal/lib/ending"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
+)
+
+// The server refuses `forget` under a working leader, but one may return before the order is stored. A holder
+// confirms only once, so it would go on without an address. The active instance therefore settles each term that
+// outlasts its address. It revokes the term, which a living holder of an external lock then reports anew. Where
+// that would cut a lease short, or hit a term that the order did not mean, it confirms the address again instead.
+
+// settleOpenTerm applies rules Republish and ForgottenTerm. The events are no decisions, so older versions
+// apply and verify them like those of a service.
+func (c *Core) settleOpenTerm(w *withdrawal) {
+	if !w.hasLeftTermOpen() || w.hasSettledTerm {
+		return
+	}
+	g, t := w.group, w.component.Term
+	var data journal.Data
+	if c.deservesItsAddress(w) {
+		data = reconfirmation(t, w.component.Intent.Before)
+	} else if reason := c.whyRevoke(w); reason != "" {
+		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason}
+	} else {
+		return
+	}
+	w.hasSettledTerm = true
+	c.queueBatch(pendingBatch{}, []journal.Event{{
+		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
+		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
+	}})
+}
+
+func (w *withdrawal) hasLeftTermOpen() bool {
+	return w.component.Term != nil && w.component.Term.Epoch < w.sequence
+}
+
+// isForget reports whether an operator has ended the election. An observer's terms are left to the observer.
+func (w *withdrawal) isForget() bool { return ending.IsForget(w.data) && !w.component.FromObserver() }
+
+// wasOvertaken reports whether the open term began between an operator's `forget` and its record.
+func (w *withdrawal) wasOvertaken() bool {
+	if !w.isForget() {
+		return false
+	}
+	if meant := journal.SessionOf(w.data); meant != "" {
+		return meant != w.component.Term.Session
+	}
+	return w.component.Term.Since.After(w.sentAt)
+}
+
+// whyRevoke returns the reason for which the open term ends with its election, or "".
+func (c *Core) whyRevoke(w *withdrawal) string {
+	switch g, t := w.group, w.component.Term; {
+	case !w.isForget() || c.mayHoldLease(g, t):
+	case g.HolderLeft(t) != 0:
+		return "shutdown"
+	case g.Candidates[t.Candidate] != nil && !g.Candidates[t.Candidate].SilentSince().IsZero():
+		return words.Expired
+	case g.Policy.Election != policy.Managed && !w.wasOvertaken(): // a managed election replaces a holder without a lease itself
+		return "lost"
+	}
+	return ""
+}
+
+// deservesItsAddress reports whether the open term has lost its address by mistake, and its holder was heard since. That is
+// so if journald itself has withdrawn it, as 0.5.0 did after an agent's leave, or if `forget` has met a working leader.
+func (c *Core) deservesItsAddress(w *withdrawal) bool {
+	g, t, i := w.group, w.component.Term, w.component.Intent
+	if i.Before == nil || i.Before.Session != t.Session || t.Released || w.component.IsFromBackup() {
+		return false
+	}
+	heard := c.lastSignOf(g, t)
+	switch {
+	case w.wasOvertaken() && t.Stopped == 0:
+		heard = max(heard, w.sequence) // it has only just begun
+	case !i.Ended && !(w.isForget() && c.mayHoldLease(g, t)):
+		return false
+	}
+	return heard >= max(w.sequence, c.takeoverSequence) // a sign from before the takeover may be months old
+}
+
+// lastSignOf returns the sequence of the newest record at the last sign of life of a term's holder, or 0.
+func (c *Core) lastSignOf(g *view.Group, t *view.Term) (heard uint64) {
+	if k := g.Candidates[t.Candidate]; k != nil && t.Stopped == 0 {
+		heartbeat, _ := c.leases.lastHeartbeat(g.Reporter(t))
+		heard = max(heartbeat, k.Spoke)
+	}
+	if t.Notes != nil {
+		heard = max(heard, t.Notes.RepeatedBy)
+	}
+	return heard
+}
+
+func reconfirmation(t *view.Term, info *journal.LeaderInfo) *journal.Confirm {
+	d := &journal.Confirm{Session: t.Session, Candidate: t.Candidate, Address: info.Address, Properties: info.Properties, Attempt: 1}
+	for _, last := range t.Attempts {
+		if last.Candidate == t.Candidate {
+			d.Attempt = last.Attempt + 1
+		}
+	}
+	return d
+}
+
+// mayHoldLease reports whether the end of a term could start a successor beside its holder (invariant ExclusiveLease).
+func (c *Core) mayHoldLease(g *view.Group, t *view.Term) bool {
+	return g.Policy.Election == policy.Managed && !t.Released && c.leases.liveness.Ended[g.Reporter(t)].Sequence < t.Epoch
+}
