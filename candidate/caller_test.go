@@ -185,13 +185,13 @@ type callerInstance struct {
 	seen   <-chan struct{}
 }
 
-func (i *callerInstance) Read(read func(*view.View, view.Liveness)) {
+func (i *callerInstance) Read(read func(*view.View, time.Time, view.Liveness)) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.seen = i.changed; i.lags {
-		read(i.caller.lagging, view.Liveness{})
+		read(i.caller.lagging, time.Now(), view.Liveness{})
 	} else {
-		read(i.core.View(), i.core.Liveness())
+		read(i.core.View(), time.Now(), i.core.Liveness())
 	}
 }
 
@@ -210,6 +210,8 @@ func (i *callerInstance) CatchUp(context.Context) error {
 }
 
 func (i *callerInstance) DecidesAlone() bool { return !i.lags }
+
+func (*callerInstance) MayHurry(alive.Key) bool { return true }
 
 func (i *callerInstance) AwaitChange(ctx context.Context) bool {
 	select {

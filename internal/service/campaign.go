@@ -155,6 +155,10 @@ func (i *campaignInstance) DecidesAlone() bool {
 	return i.service.opts.Projector.Status().Newest && i.service.IsCurrent()
 }
 
+func (i *campaignInstance) MayHurry(candidate alive.Key) bool {
+	return i.service.spins.allow(candidate, time.Now())
+}
+
 func (i *campaignInstance) AwaitChange(ctx context.Context) bool {
 	select {
 	case <-i.subscriber.changed:

@@ -84,6 +84,7 @@ type Service struct {
 	limiter              access.Limiter
 	groupLimiter         *groupLimiter
 	unjoined             unjoinedNames
+	spins                spinLimiter
 	refusalLogLimiter    refusalLimiter
 	refusalRecordLimiter refusalLimiter
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 )
 
@@ -38,3 +39,14 @@ func (c *caller) awaitChange(ctx context.Context, until time.Time) bool {
 
 // cursorAge compares the clocks of two instances, so safety must not depend on it.
 func (c *caller) cursorAge() time.Duration { return c.next.at.Sub(c.last.at).Abs() }
+
+// paced returns the pause before the caller's next request. News and challenges are answered at once, which settles
+// them for a client that returns its cursor. One that drops it, or meets a fault of journald, must not ask in a tight loop.
+func (c *caller) paced(pauseMs int64) int64 {
+	pause := min(moment, c.heartbeatInterval()/4) // it must not cost a lease
+	round := time.Since(c.next.at) + time.Duration(pauseMs)*time.Millisecond
+	if round >= pause/2 || c.MayHurry(alive.Key{Group: c.Group, Candidate: c.Candidate}) {
+		return pauseMs
+	}
+	return pause.Milliseconds()
+}

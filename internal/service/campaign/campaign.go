@@ -39,6 +39,8 @@ type Instance interface {
 	// DecidesAlone reports whether the newest takeover in a current view is this
 	// instance's. Its liveness then has each lease that was ended.
 	DecidesAlone() bool
+	// MayHurry reports whether a candidate has had only few quick rounds lately, and counts another.
+	MayHurry(candidate alive.Key) bool
 	// Renew is [alive.Bucket.Renew]. Its error wraps any conflict.
 	Renew(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error)
 }
@@ -222,6 +224,7 @@ func (c *call) answer() *api.CampaignResult {
 	if isUrgent := !a.Leads && c.hasNews(); c.WaitMs == 0 && !isUrgent {
 		a.AskAgainInMs = max(c.interval()-time.Since(c.next.at), 0).Milliseconds()
 	}
+	a.AskAgainInMs = c.paced(a.AskAgainInMs)
 
 	if c.term != nil && c.Epoch == 0 && !c.isChallenged {
 		c.next.told = c.term.Epoch

@@ -55,7 +55,9 @@ func (e Election) ReportLock(ctx context.Context, request *api.LockReport) (*api
 	if err := (reports{r}).serve(ctx); err != nil {
 		return nil, err
 	}
-	return new(r.answer()), nil
+	a := r.answer()
+	a.AskAgainInMs = r.paced(a.AskAgainInMs)
+	return &a, nil
 }
 
 func (all reports) serve(ctx context.Context) error {
