@@ -5,6 +5,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/service"
@@ -13,7 +15,7 @@ import (
 
 // postCampaign serves POST …/components/{component}/campaign.
 func (s *Server) postCampaign(w http.ResponseWriter, r *http.Request) error {
-	key, request, err := readCampaign[api.Campaign](w, r, smallBodyBytes)
+	key, request, err := readCampaign[api.Campaign](w, r)
 	if err != nil {
 		return err
 	}
@@ -30,7 +32,7 @@ func (s *Server) postCampaign(w http.ResponseWriter, r *http.Request) error {
 
 // postLock serves POST …/components/{component}/lock.
 func (s *Server) postLock(w http.ResponseWriter, r *http.Request) error {
-	key, request, err := readCampaign[api.LockReport](w, r, smallBodyBytes)
+	key, request, err := readCampaign[api.LockReport](w, r)
 	if err != nil {
 		return err
 	}
@@ -47,7 +49,7 @@ func (s *Server) postLock(w http.ResponseWriter, r *http.Request) error {
 
 // postLocks serves POST /v1/groups/{group}/locks.
 func (s *Server) postLocks(w http.ResponseWriter, r *http.Request) error {
-	key, request, err := readCampaign[api.LocksReport](w, r, leastBodyLimit)
+	key, request, err := readCampaign[api.LocksReport](w, r)
 	if err != nil {
 		return err
 	}
@@ -93,7 +95,7 @@ func (s *Server) admitWait(ctx context.Context) (release func(), err error) {
 
 // postResign serves POST …/components/{component}/resign.
 func (s *Server) postResign(w http.ResponseWriter, r *http.Request) error {
-	key, request, err := readCampaign[api.Resignation](w, r, smallBodyBytes)
+	key, request, err := readCampaign[api.Resignation](w, r)
 	if err != nil {
 		return err
 	}
@@ -104,10 +106,11 @@ func (s *Server) postResign(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func readCampaign[T any](w http.ResponseWriter, r *http.Request, limit int64) (key service.Key, request *T, err error) {
+// readCampaign accepts a long or garbled account of a failure, since a refusal would keep the failed replica in office.
+func readCampaign[T any](w http.ResponseWriter, r *http.Request) (key service.Key, request *T, err error) {
 	key.Group, key.Component = namedComponent(r)
 	if _, err = parseQuery(r.URL.RawQuery); err == nil {
-		request, err = readObject[T](w, r, limit, campaign.Invalid)
+		request, err = readObject[T](w, r, leastBodyLimit, campaign.Invalid, jsontext.AllowInvalidUTF8(true))
 	}
 	return key, request, err
 }

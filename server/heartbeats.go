@@ -55,7 +55,7 @@ func (s *Server) putHeartbeat(w http.ResponseWriter, r *http.Request) error {
 }
 
 // readObject decodes a small request body. Unknown members are an error.
-func readObject[T any](w http.ResponseWriter, r *http.Request, limit int64, invalid func(error) error) (*T, error) {
+func readObject[T any](w http.ResponseWriter, r *http.Request, limit int64, invalid func(error) error, opts ...json.Options) (*T, error) {
 	if format, err := bodyFormat(r.Header.Get("Content-Type")); err != nil || format != formatAuto {
 		return nil, api.NewError(http.StatusUnsupportedMediaType, "media-type",
 			"the content type is not JSON; send application/json in UTF-8")
@@ -71,7 +71,7 @@ func readObject[T any](w http.ResponseWriter, r *http.Request, limit int64, inva
 	}
 
 	var request T
-	if err := json.Unmarshal(text, &request, json.RejectUnknownMembers(true)); err != nil {
+	if err := json.Unmarshal(text, &request, append(opts, json.RejectUnknownMembers(true))...); err != nil {
 		return nil, invalid(decodingError[T](err))
 	}
 	return &request, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/shortform"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -141,7 +142,7 @@ func (s *Service) recordRefusal(ctx context.Context, id *access.Identity, p *api
 		return fmt.Errorf("the journal is more than %d %% full", maxPercentForRefusals)
 	}
 
-	data := &journal.Refusal{Order: p.RefusedOrder.Kind, Actor: id.Name, Reason: p.Detail}
+	data := &journal.Refusal{Order: p.RefusedOrder.Kind, Actor: id.Name, Reason: eventtext.Fit(p.Detail)}
 	e := journal.Event{
 		Source:    accessSource,
 		Group:     p.RefusedOrder.Group,

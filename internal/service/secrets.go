@@ -2,6 +2,7 @@ package service
 
 import (
 	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -42,12 +43,9 @@ func hideSecrets(data journal.Data) {
 	}
 }
 
-// maxReasonBytes is the limit of package journal. A mask may be longer than the
-// secret, and must not make the event invalid.
-const maxReasonBytes = 4096
-
+// hideIn also shortens the reason, since a mask may be longer than its secret.
 func hideIn(reason *string, hide func(string) string) {
 	if *reason != "" {
-		*reason = errtext.Shorten(hide(*reason), maxReasonBytes)
+		*reason = errtext.Shorten(hide(*reason), eventtext.MaxBytes)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
@@ -43,6 +44,9 @@ func (e Election) Check(r *api.Campaign) error {
 
 // checkEvent spares the random id, since a request may have a thousand locks.
 func (c *caller) checkEvent(data journal.Data) error {
+	if strings.ContainsRune(c.Address, utf8.RuneError) { // the decoder has replaced something, which only an explanation can bear
+		return &journal.FieldError{Field: "address", Problem: "is not valid UTF-8"}
+	}
 	return new(c.eventWithID("draft", data)).Validate()
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -79,10 +80,13 @@ func (f *lockFacts) needsCurrentView() bool {
 }
 
 func (f *lockFacts) whyLetGo() string {
-	if f.Job {
-		return cmp.Or(f.Reason, "finished")
+	switch {
+	case f.Reason != "":
+		return eventtext.Fit(f.Reason)
+	case f.Job:
+		return "finished"
 	}
-	return cmp.Or(f.Reason, "lost")
+	return "lost"
 }
 
 func (f *lockFacts) sessionToGrant() string {
@@ -250,10 +254,7 @@ func (f *lockFacts) answer(now time.Time) api.LockResult {
 	if f.holds() && f.term.Held != 0 {
 		a.Warning = yieldIsBlocked
 	}
-	switch {
-	case f.Cursor == "" && f.isMember && !f.isNewest: // a client that drops its cursors must not spin
-		a.AskAgainInMs = moment.Milliseconds()
-	case f.WaitMs == 0 && !f.mustAskAgain():
+	if f.WaitMs == 0 && !f.mustAskAgain() {
 		a.AskAgainInMs = max(f.interval()-now.Sub(f.next.at), 0).Milliseconds()
 	}
 	return a

@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -32,7 +33,7 @@ func (d *drainCommand) releaseAll(ctx context.Context, g *api.GroupRow) error {
 			err = d.release(ctx, signer, &step, &journal.Event{
 				ID: uuid.NewString(), Source: journal.SourceOf(&journal.Exclude{Order: journal.Order{Actor: actor}}),
 				Group: c.Group, Component: c.Component, Time: time.Now().UTC(),
-				Data: &journal.Release{Session: c.Session, Reason: api.HostIsOff + actor + ": " + d.reason},
+				Data: &journal.Release{Session: c.Session, Reason: eventtext.Fit(api.HostIsOff + actor + ": " + d.reason)},
 			})
 		}
 		d.record(ctx, step, err)
