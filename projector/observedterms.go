@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -129,7 +130,7 @@ func leaderIn(o *Observation) *journal.LeaderInfo {
 		return nil
 	}
 	leader := *o.Entry
-	leader.Candidate = cmp.Or(leader.Candidate, o.Holder, leader.Address)
+	leader.Candidate, leader.Session = validname.Of(cmp.Or(leader.Candidate, o.Holder, leader.Address)), validname.Of(leader.Session)
 	return &leader
 }
 

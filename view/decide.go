@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -537,9 +538,11 @@ func (d *decider) reevaluateAt(at time.Time) {
 // stores it once. Another projector gets other ids, and the log does not take
 // its decision for a repeated one.
 func (p *Proposal) Events(source string, projector uint64, at time.Time) []journal.Event {
-	events := make([]journal.Event, 0, len(p.Data))
+	const maxCauses = 1024 // the limit of package journal for a list
+	events, cause := make([]journal.Event, 0, len(p.Data)), p.Cause[:min(len(p.Cause), maxCauses)]
 	for i, data := range p.Data {
-		d := journal.Decision{Projector: projector, Basis: p.Basis - p.ahead + uint64(i), Ahead: p.ahead, Relayed: p.isRelayed, Cause: p.Cause}
+		eventtext.FitAll(data) // a reason may quote an entry of a target, which can have any content
+		d := journal.Decision{Projector: projector, Basis: p.Basis - p.ahead + uint64(i), Ahead: p.ahead, Relayed: p.isRelayed, Cause: cause}
 		if p.Seen != 0 {
 			d.Basis, d.Ahead, d.Seen = 0, 0, p.Seen
 		}

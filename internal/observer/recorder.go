@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/validname"
@@ -211,7 +212,11 @@ func (e *Election) filledLeader(ctx context.Context) *journal.LeaderInfo {
 	return e.Leader
 }
 
+// newTerm leaves out an address that no event can hold, so that the leader is known at least by its name.
 func newTerm(leader *journal.LeaderInfo, session string) (*journal.Grant, *journal.Confirm) {
+	if eventtext.CheckAddress(cmp.Or(leader.Address, leader.Candidate), leader.Properties) != nil {
+		leader = &journal.LeaderInfo{Candidate: leader.Candidate}
+	}
 	return &journal.Grant{Candidate: leader.Candidate, Session: session}, &journal.Confirm{
 		Session:    session,
 		Candidate:  leader.Candidate,
@@ -586,6 +591,7 @@ func (r *Recorder) appendDated(
 		if err != nil {
 			return nil, fmt.Errorf("no id for an observation: %w", err)
 		}
+		eventtext.FitAll(data[i])
 		events[i] = journal.Event{
 			ID:        id.String(),
 			Source:    journal.RoleObserver.Source(r.sourceName),

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/internal/testenv/badtext"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -135,4 +136,27 @@ func TestPositions(t *testing.T) {
 	require.NoError(t, err)
 	saved.Takeover = 1
 	require.Equal(t, saved, p)
+}
+
+func TestAnyTextOfAStoreIsRecorded(t *testing.T) {
+	for fault, bad := range badtext.All() {
+		t.Run(fault, func(t *testing.T) {
+			j := observertest.InMemory(t)
+			r, held := j.Recorder("patroni"), heldBy("a", "1", time.Time{})
+			held.Leader.Address, held.Leader.Properties = bad, map[string]string{"api": bad}
+			held.State = &observer.MemberState{Leader: bad, Standbys: bad}
+			record(t, r, held, held)
+			require.Equal(t, "a", j.Leader(lock.Group, lock.Component))
+			require.NoError(t, r.Unknown(t.Context(), lock, time.Now(), bad))
+			vacant := free(bad, time.Time{})
+			vacant.Obstacle = bad
+			record(t, r, vacant, vacant)
+
+			var kinds []string
+			for _, record := range j.Records()[1:] {
+				kinds = append(kinds, record.Event.Data.Kind())
+			}
+			require.Equal(t, []string{"grant", "confirm", "ready", "watch", "revoke", "watch"}, kinds)
+		})
+	}
 }

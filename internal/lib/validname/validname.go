@@ -14,19 +14,20 @@ import (
 const maxLength = 128
 
 // Of returns a valid name for text. It percent-encodes the bytes outside of
-// printable ASCII, so "né" becomes "n%C3%A9", and shortens the result if
-// necessary. A valid name is returned unchanged.
+// printable ASCII, so "né" becomes "n%C3%A9", and likewise the reserved names ".", ".."
+// and "_". It shortens the result if necessary. A valid name is returned unchanged.
 //
 // The percent sign is not escaped, so "né" and "n%C3%A9" get the same name.
 // Escaping it would rename candidates and sessions that journals already have.
 func Of(text string) string {
-	if isPrintable(text) {
+	isReserved := text == "." || text == ".." || text == "_"
+	if isPrintable(text) && !isReserved {
 		return Shorten(text, "~")
 	}
 
 	var b strings.Builder
 	for _, c := range []byte(text) {
-		if c < ' ' || c > '~' {
+		if c < ' ' || c > '~' || isReserved {
 			fmt.Fprintf(&b, "%%%02X", c)
 		} else {
 			b.WriteByte(c)
