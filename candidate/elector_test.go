@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/testenv/badtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -62,6 +63,30 @@ func TestElectedLeaderIsRecordedAndYields(t *testing.T) {
 		sim.waitFor(t, "a leads again", func(g *view.Group) bool { return isLedBy("a")(g) && g.Components["web"].Term.Epoch > epoch })
 		require.Less(t, time.Since(before), 2*time.Second, "the hold-down ends without another candidate")
 	})
+}
+
+func TestBadTextSpoilsNoLaterReportOfATerm(t *testing.T) {
+	for fault, bad := range badtext.All() {
+		t.Run(fault, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				sim := newSimulation(t, policy.Default())
+				a := startService(t, sim, "a", newLatch().configure)
+				sim.waitFor(t, "a leads", isLedBy("a"))
+				synctest.Wait()
+				term := a.lastTerm(t)
+				require.NoError(t, term.Ready(t.Context(), false, bad))
+				require.ErrorIs(t, term.Confirm(t.Context(), bad+"\xff", nil), journal.ErrInvalid)
+
+				epoch := sim.epochOf("web")
+				session := sim.recordsOf(t, "grant")[0].Event.Data.(*journal.Grant).Session
+				sim.publish("web", &journal.Revoke{Session: session, Candidate: "a", Reason: "lost"})
+				sim.waitFor(t, "a has reported its term again", func(g *view.Group) bool {
+					c := g.Components["web"]
+					return isLedBy("a")(g) && c.Epoch > epoch && c.Term.Ready == "false"
+				})
+			})
+		})
+	}
 }
 
 // The latch serves its candidates in turn, so b would follow a.

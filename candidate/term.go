@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -133,7 +134,7 @@ func (t *Term) Lease() (left, whole time.Duration) {
 // goroutine if the work must not wait.
 func (t *Term) Ready(ctx context.Context, ready bool, reason string) error {
 	_, err := t.publish(ctx, func() journal.Data {
-		t.lastReadiness = &journal.Ready{Session: t.session, Ready: ready, Reason: reason}
+		t.lastReadiness = &journal.Ready{Session: t.session, Ready: ready, Reason: eventtext.Fit(reason)}
 		return t.lastReadiness
 	})
 	return err
@@ -142,6 +143,9 @@ func (t *Term) Ready(ctx context.Context, ready bool, reason string) error {
 // Confirm publishes a new address and new properties of the leader. It returns
 // when the journal has applied the change. The targets follow soon after.
 func (t *Term) Confirm(ctx context.Context, address string, properties map[string]string) error {
+	if err := eventtext.CheckAddress(address, properties); err != nil { // or each later report of the term would repeat it
+		return fmt.Errorf("confirm %s: %w", t.Component, err)
+	}
 	ack, err := t.publish(ctx, func() journal.Data { return t.newConfirm(address, properties) })
 	if err != nil {
 		return err

@@ -2,6 +2,8 @@ package report
 
 import (
 	"context"
+	"fmt"
+	"hash/crc32"
 	"net/http"
 	"net/url"
 	"slices"
@@ -19,7 +21,12 @@ func pathOf(group, candidate string) string {
 func (m *member) path() string { return pathOf(m.config.Group, m.name) }
 
 func (m *member) furtherName() string {
-	return m.config.Candidate + leaseSeparator + strings.TrimPrefix(m.config.Component, "leases/")
+	name := m.config.Candidate + leaseSeparator + strings.TrimPrefix(m.config.Component, "leases/")
+	if len(name) <= maxName {
+		return name
+	}
+	digest := fmt.Sprintf("~%08x", crc32.ChecksumIEEE([]byte(name)))
+	return name[:maxName-len(digest)] + digest
 }
 
 // isOfSibling reports whether a process with other Leases has the name of this one.

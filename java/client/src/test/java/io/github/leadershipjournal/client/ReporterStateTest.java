@@ -30,6 +30,15 @@ final class ReporterStateTest {
     assertEquals(Arrays.asList("join"), sent());
   }
 
+  @Test
+  void anyReasonFitsIntoAnEvent() throws Exception {
+    String endless = String.join("", Collections.nCopies(5000, "x"));
+    state.revoked("rest", "S1", "a\r\n\u001bb" + endless);
+    String reason = state.nextBatch().get(0).text("reason");
+    assertTrue(reason.startsWith("a \n bx"), reason);
+    assertTrue(reason.length() <= 4096);
+  }
+
   private ReporterState state(int queue) {
     Options options =
         Options.of("http://journald:8086", "flink", "jm-1")
