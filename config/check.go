@@ -23,6 +23,7 @@ func (e *Effective) check(s Sources) Problems {
 	c.listen("listen", e.Listen)
 	c.require("instance", !strings.ContainsFunc(e.Instance, unicode.IsSpace),
 		"has white space, which the name of a NATS server must not have")
+	c.instanceInEvents()
 	c.require("data", e.Data != "" || !e.NATS.Embedded, "is empty; it is the directory of the journal")
 	c.require("seal.key", e.Seal.Key != "" || e.Data != "",
 		"is empty, and so is data; it is the file of the signing key")
@@ -332,4 +333,12 @@ func (c *checker) group(key string, g *Group) {
 			c.fail(key+"."+strings.TrimPrefix(field.Field, "data."), "%s", field.Problem)
 		}
 	}
+}
+
+// instanceInEvents refuses a name with which none of the instance's records could be stored.
+func (c *checker) instanceInEvents() {
+	name := c.e.Instance
+	takeover := journal.Event{ID: "config", Source: journal.RoleProjector.Source(name), Group: "_", Data: &journal.Takeover{Instance: name}}
+	isReported := name == "" || strings.ContainsFunc(name, unicode.IsSpace)
+	c.require("instance", isReported || takeover.Validate() == nil, "must have at most 128 characters of printable ASCII, and no |")
 }

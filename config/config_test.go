@@ -177,6 +177,8 @@ func TestProblems(t *testing.T) {
 			"nats.listen: is for the embedded server only"}},
 		"NATS nowhere":  {"nats: {url: 'nats://a:4222,foo bar', maxBytes: 1GiB}\n", []string{"nats.url: has a server that is not a URL"}},
 		"a name of two": {"instance: a b\n", []string{"instance: has white space"}},
+		"an umlaut":     {"instance: zürich-1\n", []string{"instance: must have at most 128 characters of printable ASCII"}},
+		"a bad group":   {"observe: {etcd: {prefix: /, group: my shop}}\n", []string{`observe.etcd.group: the group "my shop" has a character`}},
 		"no NATS":       {"nats: {embedded: false}\n", []string{"nats.url: is empty"}},
 		"replicas":      {"nats: {replicas: 3}\n", []string{"nats.replicas: is more than 1"}},
 		"cluster": {"nats: {replicas: 3, cluster: {listen: 127.0.0.1:6222}}\n", []string{"nats.cluster.name: is missing",

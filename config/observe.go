@@ -1,11 +1,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/leadership-journal/journald/journal"
 )
 
 // Observe selects external systems that hold their own elections. journald
@@ -99,6 +102,12 @@ func (c *checker) observe() {
 		}
 		if err := c.sources.Observe(system, o); err != nil {
 			c.fail(fmt.Sprintf("observe.%s", system), "%s", err)
+		}
+	}
+	groups := map[string]string{"etcd": o.Etcd.Group, "consul": o.Consul.Group, "zookeeper": o.ZooKeeper.Group, "patroni": o.Patroni.Group}
+	for _, system := range o.Sources {
+		if problem, ok := errors.AsType[*journal.FieldError](journal.CheckGroup(groups[system])); ok && groups[system] != "" {
+			c.fail("observe."+system+".group", "%s", problem.Problem)
 		}
 	}
 }
