@@ -144,6 +144,26 @@ var themes = map[string]theme{
 		absent + " absence.since=@-2m; " + absent + " <|absence.since=@-2m absence.departed=true>",
 		"join a; join b; grant a SESSION; wait 1s; grant b SESSION-2; confirm; ready true <session=SESSION reason=still-holds-lock|reason=two-processes>; decide",
 	}},
+	"pages": {"policy <|managed> <|optional=w*|optional=db>; " + joinAll, []string{
+		"join WHO knows=RULES heartbeats=true; <decide|grant WHO SESSION>; <confirm|confirm|>",
+		"<release|revoke> <shutdown|finished|failed>; <leave WHO|leave a; leave b; leave c|>",
+		"health WHO fail; health WHO fail; health WHO fail; decide; wait 1m; decide; <health WHO pass|>",
+		"silent WHO; wait 2m; decide; <alive WHO|>",
+		"withdraw ends=true by=operator/alice",
+		"policy <|managed> <|optional=*|optional=db>",
+	}},
+	"deadlines": {"policy managed; join a knows=RULES job=true oncePer=5m alertAfter=10m; decide; confirm", []string{
+		"join WHO knows=RULES job=true oncePer=5m <|alertAfter=2m|alertAfter=1h>; decide; confirm; <release finished|release failed|>; <leave WHO|>",
+		`leave WHO gaveUp={"component":"web","oncePer":"5m"}; wait <1m|5m>; leave b gaveUp={"component":"web","oncePer":"5m"}`,
+		"wait <11m|1h>; decide",
+		"release finished; leave a; leave b; leave c; <withdraw ends=true by=operator/alice|>",
+	}},
+	"mutexes": {"grant a S0" + byObserver + "; confirm" + byObserver, []string{
+		"grant WHO SESSION" + byObserver + "; confirm" + byObserver + "; watch target=l gap=true use=mutex; <|wait 1m; watch target=l gap=true use=election>",
+		"revoke <end=released|end=unmeasured|expired end=lapsed lease.renewed=@-1m>" + byObserver,
+		"watch target=l gap=true <use=excluded|obstacle=stuck>",
+		"watch gap=true since=@-10s; wait 2m; decide; <watch gap=true since=@-130s until=@0s|>",
+	}},
 }
 
 // dice uses only the numbers of PCG, which are the same in each version of Go.
