@@ -16,10 +16,10 @@ SEED ?= 1
 TESTFLAGS ?=
 
 # The released commits, the oldest first. Exported Go names stay compatible with each.
-RELEASES := d4b58ec bca89ea 0f9ede49 e7ea805c c6eb9402 153b2963
+RELEASES := d4b58ec bca89ea 0f9ede49 e7ea805c c6eb9402 153b2963 aaf7e676
 LAST_RELEASE := $(lastword $(RELEASES))
 # Tests run the programs of these. The others run in make crash.
-RECENT_RELEASES := e7ea805c c6eb9402 153b2963
+RECENT_RELEASES := c6eb9402 153b2963 aaf7e676
 
 # Version and revision are in the binary if there is a commit.
 STAMP := $(shell git rev-parse --verify --quiet HEAD >/dev/null 2>&1 && echo true || echo false)

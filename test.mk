@@ -62,10 +62,12 @@ CHAOS_RELEASE ?= bin/journald-$(LAST_RELEASE)
 CHAOS_OLD_AGENT ?= bin/journald-bca89ea
 # c6eb9402 is the first release to which an upgrade can be taken back.
 CHAOS_FIRST_RELEASE ?= bin/journald-c6eb9402
-export CHAOS_RELEASE CHAOS_FIRST_RELEASE CHAOS_OLD_AGENT
+# 153b2963 is the last release with older rules, so an upgrade from it has something to finish.
+CHAOS_OLDER_RULES ?= bin/journald-153b2963
+export CHAOS_RELEASE CHAOS_FIRST_RELEASE CHAOS_OLDER_RULES CHAOS_OLD_AGENT
 
 .PHONY: chaos
-chaos: testenv build chaos-workers locker $(CHAOS_RELEASE) $(CHAOS_FIRST_RELEASE) $(CHAOS_OLD_AGENT) ## inject faults into clusters in network namespaces, for five minutes (as root)
+chaos: testenv build chaos-workers locker $(CHAOS_RELEASE) $(CHAOS_FIRST_RELEASE) $(CHAOS_OLDER_RULES) $(CHAOS_OLD_AGENT) ## inject faults into clusters in network namespaces, for five minutes (as root)
 	CHAOS_SEED='$(SEED)' $(GOTEST) -tags chaos -count=1 -timeout 12h -v ./test/chaos
 
 .PHONY: elector

@@ -24,7 +24,7 @@ import (
 )
 
 // fixture is a copy of files that a release wrote: v3 is the format of 0.2.0,
-// v4 that of 0.3.0, v5 that of 0.4.0, and v6 that of 0.5.0.
+// v4 that of 0.3.0, v5 that of 0.4.0, v6 that of 0.5.0, and v7 that of 0.6.0.
 // The write.sh beside them tells what is in them.
 type fixture struct {
 	config  node.Config
@@ -34,7 +34,7 @@ type fixture struct {
 
 func withEachFormat(t *testing.T, name string, test func(*testing.T, *fixture)) {
 	t.Parallel()
-	for _, format := range []string{"v3", "v4", "v5", "v6"} {
+	for _, format := range []string{"v3", "v4", "v5", "v6", "v7"} {
 		t.Run(format, func(t *testing.T) {
 			t.Parallel()
 			test(t, unpackFixture(t, filepath.Join("testdata", format), name))

@@ -191,6 +191,13 @@ func upgrade(t *testing.T, b backend, release journald.Release) {
 	start := func(p *journald.Program, name string) *journald.Process {
 		return p.Start(t, "--config", file, "--instance", name, "--data", t.TempDir())
 	}
+	tryToFinish := func(p *journald.Process, obstacle string) {
+		if release.HasPresentRules() {
+			s.finishUpgrade(p) // it changes nothing, so the release goes on below
+		} else {
+			s.refuseToFinish(p, obstacle)
+		}
+	}
 
 	old := start(release.Program(), "first")
 	s.electAt(old, "before the upgrade")
@@ -207,10 +214,10 @@ func upgrade(t *testing.T, b backend, release journald.Release) {
 	s.electAt(old, "when the old instance acts again")
 
 	upgraded = start(&program, "second")
-	s.refuseToFinish(upgraded, "first runs")
+	tryToFinish(upgraded, "first runs")
 	old.Terminate(time.Minute)
 	s.electAt(upgraded, "while the old instance reboots")
-	s.refuseToFinish(upgraded, "first is away")
+	tryToFinish(upgraded, "first is away")
 	upgraded.Terminate(time.Minute)
 	old = start(release.Program(), "first")
 	s.electAt(old, "after that reboot")

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/view"
 )
 
 // Release is a released journald.
@@ -16,6 +18,12 @@ type Release struct{ Commit, Path string }
 
 // Program returns the release for starting servers.
 func (r Release) Program() *Program { return &Program{path: r.Path} }
+
+// HasPresentRules reports whether the release decides by the rules of this version, so that an upgrade has nothing to finish.
+func (r Release) HasPresentRules() bool {
+	rules := map[string]int{"c6eb9402": 7, "153b2963": 8, "aaf7e676": 9}
+	return rules[r.Commit] == view.Rules
+}
 
 // Releases returns the programs of the commits in the Makefile's RECENT_RELEASES,
 // or in RELEASES if ALL_RELEASES is set, the oldest first. It fails the test

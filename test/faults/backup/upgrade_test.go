@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -32,7 +33,8 @@ func TestWayBackAfterARestore(t *testing.T) {
 			s.program = os.Args[0]
 			s.start()
 			s.awaitLeader(agent, journal.MinRestored)
-			require.Contains(t, s.run("status"), "journald finish-upgrade")
+			status := s.run("status")
+			require.Equal(t, !r.HasPresentRules(), strings.Contains(status, "journald finish-upgrade"), status)
 			s.cut()
 			s.stop(syscall.SIGTERM, s.members...)
 
