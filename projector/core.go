@@ -444,6 +444,9 @@ func (c *Core) reactToRecord(r *journal.Record, result view.Result) {
 		if len(c.services[g.Name]) > 0 {
 			c.needsPolicyCheck[g.Name] = true // an operator may have left them out
 		}
+		if d.Decision == nil && c.policyPending[g.Name] {
+			c.needsPolicyCheck[g.Name] = true // the record under way may have no targets, and would keep the operator's
+		}
 		c.verifyGroup(g, func(*view.Component) bool { return d.Adopts == "" })
 		c.noteWithdrawals(g) // it may have a new target
 		c.watchShorterLease(g)
@@ -655,7 +658,7 @@ func (c *Core) appendPolicies(now time.Time) {
 			basis = g.Version
 		}
 
-		p := view.Proposal{Group: name, Basis: basis, Data: []journal.Data{data}}
+		p := view.Proposal{Group: name, Basis: basis, Data: policyRecords(c.view.Group(name), data)}
 		c.pendingDecisions[name] = true
 		c.policyPending[name] = true
 		events := p.Events(c.eventSource, c.takeoverSequence, now)
