@@ -1,12 +1,16 @@
 package demo
 
 import (
+	"context"
+	"io"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -26,6 +30,17 @@ func TestDruid(t *testing.T) {
 	require.Contains(t, strings.Join(strings.Fields(out.String()), " "), diskFull)
 	require.NotContains(t, out.String(), "YieldBlocked has been firing")
 	requireNarrow(t, out.String())
+}
+
+// Work takes no virtual time, so all that passes is a wait for a timer.
+func TestIncidentsWaitForNoTimeout(t *testing.T) {
+	for name, play := range map[string]func(context.Context, io.Writer) error{"flink": Flink, "druid": Druid} {
+		virtual.Run(t, name, func(t *testing.T) {
+			began := time.Now()
+			require.NoError(t, play(t.Context(), t.Output()))
+			require.Less(t, time.Since(began), time.Second)
+		})
+	}
 }
 
 func requireNarrow(t *testing.T, text string) {

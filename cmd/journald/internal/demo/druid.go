@@ -128,13 +128,13 @@ func (d *druidIncident) fillFirstDisk(ctx context.Context) error {
 func (d *druidIncident) fillSecondDisk(ctx context.Context) error {
 	d.printStep(
 		"The disk of %s is full as well. "+
-			"Nobody is fit to take over, so the leader stays, with an alert.",
-		secondNode)
+			"Nobody is fit to take over, so the leader stays. If that lasts for %s, journald pages.",
+		secondNode, policy.Default().LeaderlessAfter)
 	d.fullDisks[secondNode] = true
 	if err := d.journal.append(ctx, d.failureEvents(secondNode)...); err != nil {
 		return err
 	}
-	if err := d.journal.waitFor(ctx, isYieldBlocked); err != nil {
+	if err := d.journal.waitFor(ctx, isLeaderKept); err != nil {
 		return err
 	}
 	return d.printLeaders(secondNode)
@@ -147,19 +147,14 @@ func (d *druidIncident) freeFirstDisk(ctx context.Context) error {
 	if err := d.journal.append(ctx, events...); err != nil {
 		return err
 	}
-	cleared := func(v *view.View) bool { return !isYieldBlocked(v) }
-	if err := d.journal.waitFor(ctx, cleared); err != nil {
-		return err
-	}
 	return d.printLeaders(firstNode)
 }
 
-// isYieldBlocked reports whether the component has the alert YieldBlocked: its
-// leader can't work, and no other node can take over.
-func isYieldBlocked(v *view.View) bool {
-	return slices.ContainsFunc(v.Group(group).Components[overlord].Alerts, func(a view.Alert) bool {
-		return a.Name == "YieldBlocked"
-	})
+// isLeaderKept reports whether journald has decided that an unhealthy leader stays. The
+// alert YieldBlocked follows only after leaderlessAfter, which the demo does not wait for.
+func isLeaderKept(v *view.View) bool {
+	t := v.Component(group, overlord).Term
+	return t != nil && t.Held != 0
 }
 
 func (d *druidIncident) hasSpace(node string) bool { return !d.fullDisks[node] }
