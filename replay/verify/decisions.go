@@ -90,7 +90,7 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 	d := decisionOf(r.Event.Data)
 	switch {
 	case d == nil:
-		dc.recentStates.add(g, r)
+		dc.recentStates.stage(g, r)
 		return "", false
 	case dc.isOutdatedDecision(g, r, d):
 		return "", false
@@ -308,6 +308,7 @@ func describeDecision(data journal.Data) string {
 
 // recordApplied updates the checker after the view has applied a record.
 func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) {
+	dc.recentStates.keepChanged(result.Group, r)
 	if step := result.ClockStep; step != nil && step.Undone == 0 {
 		dc.takeoverTime = step.To
 		for _, current := range dc.groupVersions {
