@@ -78,7 +78,7 @@ type Ack struct {
 	Duplicate bool         // an earlier call had already stored the event
 	Verdict   view.Verdict // result of applying the event to the view
 	Reason    string       // reason for the verdict, or empty
-	Warning   string       // evidence in a grant that can't order its term; only over HTTP
+	Warning   string       // missing or unusable evidence in a grant or a watch; only over HTTP
 }
 
 // Standing is the state of a candidate in the journal: its incarnation, its

@@ -39,7 +39,7 @@ type Ack struct {
 	// Published reports whether the targets show the event's leader. It is set
 	// only if the request waited for them.
 	Published bool `json:"published,omitzero"`
-	// Warning names evidence in a grant that can't order its term.
+	// Warning names evidence in a grant that can't order its term, or the missing sequence of a watch.
 	Warning string `json:"warning,omitzero"`
 }
 

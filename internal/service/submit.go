@@ -59,7 +59,7 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	if err := s.checkWithdrawals(ctx, batch.Events); err != nil {
 		return nil, err
 	}
-	warnings := s.lockWarnings(batch.Events)
+	warnings := s.evidenceWarnings(batch.Events)
 	acks, err := s.appendEvents(ctx, batch)
 	for i := range acks {
 		acks[i].Warning = warnings[i]
@@ -73,10 +73,10 @@ func (s *Service) Submit(ctx context.Context, batch *Batch, wait Wait) ([]api.Ac
 	return acks, err
 }
 
-// lockWarnings names the unusable evidence in the grants among events, by their
-// index. A refusal would lose the term, since released clients drop such an event.
-func (s *Service) lockWarnings(events []journal.Event) (warnings map[int]string) {
-	if slices.ContainsFunc(events, func(e journal.Event) bool { return e.Data.Kind() == "grant" }) {
+// evidenceWarnings names the unusable evidence in events, by their index.
+// A refusal would lose a grant's term, since released clients drop such an event.
+func (s *Service) evidenceWarnings(events []journal.Event) (warnings map[int]string) {
+	if slices.ContainsFunc(events, evidence.MayWarn) {
 		s.opts.Projector.Read(func(v *view.View) { warnings = evidence.Warnings(v, events) })
 	}
 	return warnings

@@ -46,12 +46,18 @@ func (g *Gateway) serveEvent(ctx context.Context, r *request) *api.Problem {
 	if refusal != nil {
 		return refusal
 	}
-	g.replyJSON(r, nil, jetstream.PubAck{
-		Stream:    journalStream,
-		Sequence:  ack.Sequence,
-		Duplicate: ack.Duplicate,
+	g.replyJSON(r, nil, eventAck{
+		PubAck:  jetstream.PubAck{Stream: journalStream, Sequence: ack.Sequence, Duplicate: ack.Duplicate},
+		Warning: ack.Warning,
 	})
 	return nil
+}
+
+// eventAck is JetStream's acknowledgement with the warning of [api.Ack]. JetStream's clients ignore unknown fields.
+type eventAck struct {
+	jetstream.PubAck
+
+	Warning string `json:"warning,omitzero"`
 }
 
 // structuredEvent returns the CloudEvent of a message in the form that the journal stores.
