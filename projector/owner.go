@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -17,8 +18,8 @@ func (d *Document) Admit(owner string, fence uint64) error {
 	case d.takesFrom(owner):
 		return nil
 	case isOtherJournal(owner, d.Owner):
-		return fmt.Errorf("%w: it belongs to journal %s; remove the target here, or take it over with `journald adopt %s`",
-			ErrPermanent, owner, d.Group)
+		return fmt.Errorf("%w: it belongs to journal %s; remove the target here, or take it over with `%s`",
+			ErrPermanent, owner, shell.Command("journald adopt", d.Group))
 	case fence > d.Sequence:
 		return fmt.Errorf("%w: %d, not %d", ErrSuperseded, fence, d.Sequence)
 	}

@@ -119,18 +119,18 @@ func (d *decider) adviceForJob() string {
 	case !g.has(feature.JobDeadlines):
 		return ""
 	case j.Failed != 0:
-		return "; `journald history " + subject + "` shows its runs"
+		return "; " + suggest("journald history", subject) + " shows its runs"
 	case c.Term != nil && c.Term.Confirmed && c.Term.Stopped == 0:
 		return "; " + c.Term.Candidate + " has been running it since " + formatTime(c.Term.Since) +
-			", so stop that process if it hangs; `journald history " + subject + "` shows how long other runs took"
+			", so stop that process if it hangs; " + suggest("journald history", subject) + " shows how long other runs took"
 	case g.Paused:
-		return "; its group is paused, which `journald resume " + g.Name + " --reason TEXT` ends"
+		return "; its group is paused, which " + suggest("journald resume --reason TEXT", g.Name) + " ends"
 	case excluded != "" && j.Missed == nil:
-		return "; " + excluded + " is excluded, which `journald include " + g.Name + " " + excluded + " --reason TEXT` ends"
+		return "; " + excluded + " is excluded, which " + suggest("journald include --reason TEXT", g.Name, excluded) + " ends"
 	case j.Missed != nil, !j.GaveUp.First.IsZero():
-		return "; `journald get events " + g.Name + "` has the reason of each host"
+		return "; " + suggest("journald get events", g.Name) + " has the reason of each host"
 	}
-	return "; check the scheduler on its hosts, or run `journald forget " + subject + " --reason TEXT` if the job is retired"
+	return "; check the scheduler on its hosts, or run " + suggest("journald forget --reason TEXT", subject) + " if the job is retired"
 }
 
 // excludedHostOf returns an excluded candidate whose last tick was for the job, or "".

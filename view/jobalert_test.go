@@ -1,6 +1,7 @@
 package view_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +37,7 @@ func TestJobWithoutASuccess(t *testing.T) {
 		{"a pause", begins + ends + "pause; " + twice, "journald resume g"},
 		{"a resume is no success", begins + "pause; " + ends + twice + "resume; ", "no tick has had a run"},
 		{"an exclusion", begins + ends + "exclude b; " + twice, "journald include g b"},
+		{"a name that a shell would read", begins + ends + strings.ReplaceAll("exclude b; "+twice, " b", " $(b)"), "journald include g NAME"},
 		{"two ticks of one period", begins + "wait 1h; " + givesUp + "wait 20s; " + givesUp, ""},
 		{"a run in between", "exclude b; " + givesUp + begins + "wait 1h; " + givesUp, ""},
 		{"the next run has only begun", "exclude b; " + twice + begins, "no tick has had a run"},

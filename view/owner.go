@@ -75,8 +75,8 @@ func (t *Target) showsLeaderOfOtherJournal(c *Component) bool {
 
 func (t *Target) describeOtherJournal(group, target string) string {
 	return fmt.Sprintf("%s belongs to journal %s and shows %s, while this journal has no leader; "+
-		"remove the target here, or let the next leader take it over with `journald adopt %s`",
-		target, truncate(t.Owner), truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate)), group)
+		"remove the target here, or let the next leader take it over with %s",
+		target, truncate(t.Owner), truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate)), suggest("journald adopt", group))
 }
 
 // retire keeps only what the next write needs (rule Retirement).

@@ -160,6 +160,19 @@ func TestPageNamesTheCauseAndTheCommand(t *testing.T) {
 	}
 }
 
+// Chats replace backticks by quotes, so no quoting would be safe.
+func TestPageSuggestsNoNameThatAShellWouldRead(t *testing.T) {
+	for name, want := range map[string]string{
+		"$(id)": "`journald include g NAME --reason TEXT`",
+		"a`id`": "`journald include g NAME --reason TEXT`",
+		"a&b'":  "`journald include g NAME --reason TEXT`",
+		"--all": "`journald include --reason TEXT -- g --all`",
+	} {
+		lines := "policy managed; join a; decide; confirm; join " + name + "; exclude " + name + "; leave a; decide; wait 30s; decide"
+		require.Contains(t, playScript(t, lines).web().Alerts[0].Reason, "bars "+name+" until "+want)
+	}
+}
+
 func TestRestartOfJournaldDoesNotResetASilence(t *testing.T) {
 	s := playScript(t, aReports)
 	died := s.Now

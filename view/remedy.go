@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -14,9 +15,19 @@ import (
 
 func (d *decider) subject() string { return d.group.Name + "/" + d.component.Name }
 
+// suggest returns a command for the reason of an alert, as in [shell.Command]. It has no quotes, since chats rewrite such texts.
+func suggest(command string, names ...string) string {
+	operands := make([]string, len(names))
+	for i, name := range names {
+		operands[i] = shell.Unquoted(name)
+	}
+	return "`" + shell.Command(command, operands...) + "`"
+}
+
 // nextSteps is for a page whose cause lies outside journald.
 func (d *decider) nextSteps() string {
-	text := fmt.Sprintf("see `journald why %[1]s`, or run `journald forget %[1]s --reason TEXT` if it is retired", d.subject())
+	text := fmt.Sprintf("see %s, or run %s if it is retired",
+		suggest("journald why", d.subject()), suggest("journald forget --reason TEXT", d.subject()))
 	if d.component.FromObserver() {
 		text += ", or add it to the observer's exclude if it is no election"
 	}
@@ -27,7 +38,7 @@ func (d *decider) nextSteps() string {
 func (d *decider) orderInTheWay() string {
 	g := d.group
 	if g.Paused && (g.Policy.Election == policy.Managed || g.isLed(d.component)) {
-		return "the group is paused until `journald resume " + g.Name + " --reason TEXT`"
+		return "the group is paused until " + suggest("journald resume --reason TEXT", g.Name)
 	}
 	var excluded []string
 	for _, k := range g.candidatesFor(d.component) {
@@ -40,8 +51,8 @@ func (d *decider) orderInTheWay() string {
 		return ""
 	}
 	slices.Sort(excluded)
-	return fmt.Sprintf("a drain or an exclusion bars %s until `journald include %s %s --reason TEXT`",
-		listNames(excluded), g.Name, excluded[0])
+	return fmt.Sprintf("a drain or an exclusion bars %s until %s",
+		listNames(excluded), suggest("journald include --reason TEXT", g.Name, excluded[0]))
 }
 
 // whyNobodyLeads completes the reason of the page NoLeader.
@@ -50,7 +61,7 @@ func (d *decider) whyNobodyLeads() string {
 	cause := d.orderInTheWay()
 	switch last := c.LastEndedTerm(); {
 	case cause != "":
-		return cause + "; see `journald why " + d.subject() + "`"
+		return cause + "; see " + suggest("journald why", d.subject())
 	case c.handoverState().Failures.IsLoop(), c.vacancy().End == journal.EndFailed, c.Term != nil && c.Term.Ready == "false":
 		return d.nextSteps() // the cause is named already
 	case c.Term != nil && !c.Term.Confirmed:
@@ -82,7 +93,7 @@ func (d *decider) whyLeaderStays() string {
 	default:
 		cause = cmp.Or(d.orderInTheWay(), "no standby is known to be healthier")
 	}
-	return cause + "; see `journald describe " + d.subject() + "`"
+	return cause + "; see " + suggest("journald describe", d.subject())
 }
 
 // listNames joins the first few of a sorted list.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -33,7 +34,8 @@ func (s *Sampler) reportRebuild(r *Report) {
 	if s.rebuilder != "" && (!r.IsReachable(s.rebuilder) || s.rebuild.hasFailedFor(s.opts.Grace)) {
 		r.Checks = append(r.Checks, api.Concern{Name: "rebuild", Severity: api.Critical, Detail: fmt.Sprintf(
 			"%s has not finished the rebuild of the stream for retention, which holds up appends; start it again, "+
-				"or, if its process has ended for good, run `journald member remove %[1]s`", s.rebuilder)})
+				"or, if its process has ended for good, run `%s`",
+			s.rebuilder, shell.Command("journald member remove", shell.Unquoted(s.rebuilder)))})
 	}
 }
 

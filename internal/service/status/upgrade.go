@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/view"
 )
@@ -87,7 +88,7 @@ func (s *Sampler) ReadyForRules(ctx context.Context, without []string) (ready, o
 			obstacles = append(obstacles, m.Name+" has not told its version: wait until it is ready, or upgrade it")
 		case !slices.Contains(without, m.Name):
 			obstacles = append(obstacles, fmt.Sprintf("%s is away, and may return with an older program: "+
-				"start it with the new one, or add --without %[1]s if the old one will never run there again", m.Name))
+				"start it with the new one, or add --without %s if the old one will never run there again", m.Name, shell.Unquoted(m.Name)))
 		}
 	}
 	return ready, obstacles, nil
