@@ -18,10 +18,14 @@ export function command([verb, ...operands], flags = {}) {
 }
 
 /**
- * Quotes a word for a POSIX shell.
+ * Quotes a word for sh, bash and zsh, which expands =ls to a path. A terminal acts on
+ * control characters before the shell sees the quotes, so such a word becomes a placeholder.
  * @param {string} word
  */
-const quote = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'");
+export function quote(word) {
+  if (/^(?!=)[\w@%+=:,./-]+$/.test(word)) return word;
+  return /\p{Cc}/u.test(word) ? "NAME" : "'" + word.replaceAll("'", "'\\''") + "'";
+}
 
 /**
  * Copies the command of a button. Without a secure connection, browsers forbid

@@ -107,6 +107,8 @@ func writeFile(tb testing.TB, format string, args ...any) string {
 	return name
 }
 
+func TestCommandsCanBePasted(t *testing.T) { runScript(t, "quote.mjs") }
+
 func runCandidate(t *testing.T, url, name string) {
 	logger := slog.New(slog.DiscardHandler)
 	c, err := client.Open(t.Context(), client.Options{Server: url, Group: "shop", Logger: logger})
