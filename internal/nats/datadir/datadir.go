@@ -29,6 +29,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
@@ -158,7 +159,7 @@ func (d *Dir) checkMember(want Role) error {
 		return d.refuse("belongs to " + have.describeMember() + ", and nats.cluster is not set. " +
 			"Alone it would store other records than the cluster under the same sequences. " +
 			"Start it with the cluster's configuration. " +
-			"To go on with a single instance, save the journal with `journald export --data " + d.path + " -f FILE`, " +
+			"To go on with a single instance, save the journal with `journald export --data " + shell.Word(d.path) + " -f FILE`, " +
 			"and import it into a new directory")
 	case have.Cluster != "" && have.Cluster != want.Cluster:
 		return d.refuse(fmt.Sprintf("belongs to %s, and nats.cluster.name is %s. "+

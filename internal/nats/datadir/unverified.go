@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -53,5 +54,5 @@ func (d *Dir) ForeignClusterError(sequence uint64) error {
 	return d.refuse(fmt.Sprintf("has record %d of a journal, and the cluster at nats.cluster.routes does not. "+
 		"It is another cluster, or was restored from an older backup. "+
 		"`journald export --data %s -f FILE` saves this member's copy. "+
-		"To join that cluster anyway, move this directory aside", sequence, d.join(unverifiedDir)))
+		"To join that cluster anyway, move this directory aside", sequence, shell.Word(d.join(unverifiedDir))))
 }

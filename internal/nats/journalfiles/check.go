@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
@@ -150,7 +151,7 @@ func (f *Files) damageError(dataDir string, lost []Gap, copies []string) error {
 		fmt.Fprintf(&text, "\ndamaged files were copied to %s", strings.Join(copies, ", "))
 	}
 	fmt.Fprintf(&text, "\nwithout a backup, `journald export --data %s -f FILE` saves the readable records; "+
-		"docs/operations/backup.md has the next steps", dataDir)
+		"docs/operations/backup.md has the next steps", shell.Word(dataDir))
 	return fmt.Errorf("%w: %s", journal.ErrHole, text.String())
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 )
@@ -152,7 +153,7 @@ func (e *exportCommand) runToFile(ctx context.Context) (err error) {
 	if strings.HasSuffix(e.file, ".gz") {
 		return cli.UsageError(errors.New(
 			"export writes plain text: " +
-				"choose a name without .gz, or use `journald export | gzip > " + e.file + "`"))
+				"choose a name without .gz, or use `journald export | gzip > " + shell.Word(e.file) + "`"))
 	}
 
 	//nolint:gosec // the file that the command line names
@@ -254,5 +255,5 @@ func (e *exportCommand) resumeCommand() string {
 	if e.redact != "" {
 		args = append(args, "--redact", e.redact)
 	}
-	return cli.CommandLine(append(args, "--server", e.Server)...)
+	return shell.Join(append(args, "--server", e.Server)...)
 }

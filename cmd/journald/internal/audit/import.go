@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
@@ -61,10 +61,13 @@ func newImport(p *cli.Process) *cobra.Command {
 				return fmt.Errorf("invalid configuration: %w", err)
 			}
 
-			resumeCommand := "journald import " + cli.CommandLine(slices.Clone(args)...)
+			resumeCommand := "journald import"
+			for _, file := range args {
+				resumeCommand += " " + shell.File(file)
+			}
 			for _, f := range append(cli.ConfigFlags(), cli.ConfigFlag{Name: "config"}) {
 				if flag := c.Flags().Lookup(f.Name); flag.Changed {
-					resumeCommand += " " + cli.CommandLine("--"+f.Name+"="+cli.FlagText(flag.Value))
+					resumeCommand += " " + shell.Word("--"+f.Name+"="+cli.FlagText(flag.Value))
 				}
 			}
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/foreign"
@@ -69,7 +70,7 @@ func (f *foreignImport) check(c *cobra.Command, files []string) error {
 func (f *foreignImport) resumeCommand(command string) string {
 	command += " --from=" + f.from
 	if f.from == patroniHistory {
-		command += " --group=" + cli.CommandLine(f.group)
+		command += " --group=" + shell.Word(f.group)
 	}
 	return command
 }
@@ -168,6 +169,6 @@ func (f *foreignImport) write(ctx context.Context, p *cli.Process, files []strin
 	}
 
 	fmt.Fprintf(p.Err, "Exported: %d records. See `journald replay --file %s`.\n",
-		log.Last(), cli.CommandLine(f.file))
+		log.Last(), shell.Word(f.file))
 	return nil
 }

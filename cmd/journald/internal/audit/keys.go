@@ -10,6 +10,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -82,7 +83,7 @@ func (r *checkpointReader) openNewest(note, offeredKey string) (seal.Checkpoint,
 	if r.keysFile != "" {
 		remedy += "add it as a line to " + r.keysFile + ", or "
 	}
-	remedy += "add --key " + cli.Printable(cli.CommandLine(offeredKey))
+	remedy += "add --key " + cli.Printable(shell.Word(offeredKey))
 	if r.kept == nil {
 		return c, fmt.Errorf("%w. %s", err, remedy)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -319,14 +320,14 @@ func (p *replayCommand) readTimeline(
 // record. For a summary it repeats the whole command. Relative times become
 // absolute, so that the range stays the same.
 func (p *replayCommand) resumeCommand(o replay.Options, done uint64) string {
-	args := []string{"journald", "replay"}
+	var operands, args []string
 	add := func(flag, value string) {
 		if value != "" {
 			args = append(args, flag, value)
 		}
 	}
 	if p.group != "" {
-		args = append(args, strings.TrimSuffix(p.group+"/"+p.component, "/"))
+		operands = append(operands, strings.TrimSuffix(p.group+"/"+p.component, "/"))
 	} else {
 		add("--component", p.component)
 	}
@@ -352,5 +353,5 @@ func (p *replayCommand) resumeCommand(o replay.Options, done uint64) string {
 	if after := max(done, p.after); after > 0 && !p.isWholeRange() {
 		add("--after", strconv.FormatUint(after, 10))
 	}
-	return cli.CommandLine(append(args, "-o", p.format)...)
+	return shell.Command("journald replay "+shell.Join(append(args, "-o", p.format)...), operands...)
 }

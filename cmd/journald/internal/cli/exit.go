@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -217,7 +218,7 @@ func (p *Problem) commandText(text string) string {
 func unknownNameText(u *api.UnknownName) string {
 	text := "the journal has no record of a group of this name; `journald get groups` lists all"
 	if u.Component != "" {
-		command := CommandLine("journald", "get", "leaders", u.Group)
+		command := shell.Command("journald get leaders", u.Group)
 		text = "the group has no component of this name; `" + command + "` lists those it has"
 	}
 	if u.RequestedTime != "" {

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -48,7 +49,7 @@ func (p *Publisher) PublishOne(ctx context.Context, args []string) error {
 	isStored := refused && len(refusal.Events) > 0
 	if err != nil && !isStored && MayBeStored(ctx, err) {
 		return fmt.Errorf("%w\nthe event may be stored; it can be repeated safely with --id %s",
-			err, event["id"])
+			err, shell.Word(fmt.Sprint(event["id"])))
 	}
 	if err != nil {
 		return err

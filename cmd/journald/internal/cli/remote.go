@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/lib/tokenfile"
 )
@@ -164,7 +165,7 @@ func (r *Remote) explainPath(err error) error {
 	return UsageError(fmt.Errorf(
 		"journald does not serve its API below %s; a path is only for a proxy that removes it: "+
 			"use --server %s",
-		path, base.Redacted()))
+		path, shell.Word(base.Redacted())))
 }
 
 // Request returns a request to the server, with the user's token.
@@ -234,7 +235,7 @@ func responseError(response *http.Response) error {
 	p, err := api.ReadProblem(response)
 	switch {
 	case errors.Is(err, api.ErrHasTLS):
-		return UnreachableError(fmt.Errorf("%w; use --server https://%s", err, response.Request.URL.Host))
+		return UnreachableError(fmt.Errorf("%w; use --server %s", err, shell.Word("https://"+response.Request.URL.Host)))
 	case err != nil:
 		return UnreachableError(fmt.Errorf("%w; check --server", err))
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
@@ -90,7 +91,7 @@ func refuseForeignLog(name string, file io.ReadCloser) (io.ReadCloser, error) {
 	in := bufio.NewReaderSize(file, foreign.HeadSize)
 	head, _ := in.Peek(foreign.HeadSize) // an error repeats when the file is read
 	if kind := foreign.Kind(head); kind != "" {
-		command := CommandLine("journald", "import", "--from", kind, name, "-f", "leaders.jsonl")
+		command := "journald import --from " + kind + " " + shell.File(name) + " -f leaders.jsonl"
 		return nil, errors.Join(NegativeAnswer(fmt.Errorf(
 			"%s is not an exported journal, but a log of the kind %s; `%s` makes a journal of it",
 			name, kind, command)), file.Close())

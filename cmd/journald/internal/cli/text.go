@@ -85,17 +85,6 @@ func EligibilityText(c *view.Eligibility) string {
 	return strings.Join(reasons, ", ")
 }
 
-// CommandLine joins args into a command that can be pasted into a POSIX shell.
-// It quotes the elements of args in place.
-func CommandLine(args ...string) string {
-	for i, w := range args {
-		if w == "" || strings.ContainsFunc(w, needsQuoting) {
-			args[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(args, " ")
-}
-
 // LineWriter writes a line with a key and a value.
 type LineWriter = func(key, format string, args ...any)
 
@@ -154,12 +143,4 @@ func HideControl(r rune) rune {
 		return '?'
 	}
 	return r
-}
-
-func needsQuoting(c rune) bool {
-	return !strings.ContainsRune("-_./:=@%+,", c) && !isAlphanumeric(c)
-}
-
-func isAlphanumeric(c rune) bool {
-	return '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/view"
@@ -107,7 +108,7 @@ func (a *adoptCommand) adopt(ctx context.Context) error {
 		fmt.Fprintln(a.Err, "No object of another journal is known to be in the way. After a reinstall, start the services first.")
 		return nil
 	case a.from == "":
-		fmt.Fprintf(a.Err, "Nothing was stored. To take those of one journal, add --from %s --reason TEXT\n", cli.Printable(rows[0].Owner))
+		fmt.Fprintf(a.Err, "Nothing was stored. To take those of one journal, add --from %s --reason TEXT\n", shell.Word(rows[0].Owner))
 		return nil
 	}
 	groups := slices.CompactFunc(slices.Clone(rows), func(a, b adoptRow) bool { return a.Group == b.Group })

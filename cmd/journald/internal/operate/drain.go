@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/lib/podname"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/view"
 )
@@ -102,7 +103,8 @@ func (d *drainCommand) drain(ctx context.Context, candidate string) error {
 func (d *drainCommand) remindOfExclusions() {
 	for _, s := range d.steps {
 		if s.Kind == "exclude" && s.Verdict == view.Applied && !d.dryRun {
-			fmt.Fprintf(d.Err, "%s stays excluded until `journald include %s %[1]s --reason TEXT`.\n", cli.Printable(s.Candidate), s.About)
+			include := shell.Command("journald include --reason TEXT", s.About, s.Candidate)
+			fmt.Fprintf(d.Err, "%s stays excluded until `%s`.\n", cli.Printable(s.Candidate), include)
 		}
 	}
 }

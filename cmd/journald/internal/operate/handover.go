@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 )
 
 // transferAndWait implements `journald transfer --wait`. A transfer takes
@@ -128,13 +129,12 @@ func (p *handoverProgress) interruptedError(ctx context.Context, err error) erro
 	err = fmt.Errorf(
 		"%w, but the order stands as record %d\nto see its progress: %s\n"+
 			"to wait again: the same command with --id %s",
-		context.Cause(ctx), p.orderSequence, cli.CommandLine("journald", "describe", name), p.id)
+		context.Cause(ctx), p.orderSequence, shell.Command("journald describe", name), shell.Word(p.id))
 	if p.originalHolder == "" {
 		return err
 	}
 	return fmt.Errorf("%w\nto take it back, once the new leader has taken over: %s", err,
-		cli.CommandLine("journald", "transfer", name, "--to", p.originalHolder, "--force", "--reason",
-			"TEXT"))
+		shell.Command("journald transfer --to "+shell.Word(p.originalHolder)+" --force --reason TEXT", name))
 }
 
 // printRecord prints a record, if it belongs to the transfer and was not

@@ -20,6 +20,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/when"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/shortform"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -346,10 +347,10 @@ func (o *operatorCommand) send(
 	case isProblem && len(p.Events) > 0 && code == cli.ExitTimeout:
 		// The order is stored. Only the wait for its effect has timed out.
 		return nil, fmt.Errorf("%w\nto continue waiting, repeat the command with --id %s%s",
-			err, o.id, o.untilHint())
+			err, shell.Word(o.id), o.untilHint())
 	case cli.MayBeStored(ctx, err):
 		return nil, fmt.Errorf("%w\nthe order may be stored; it can be repeated safely with --id %s%s",
-			err, o.id, o.untilHint())
+			err, shell.Word(o.id), o.untilHint())
 	}
 	return nil, err
 }
@@ -384,9 +385,8 @@ func (o *operatorCommand) advice(refused *api.Refusal) string {
 			remedy = "with `journald transfer`, " + remedy
 		}
 	case api.RemedyEvent:
-		remedy = fmt.Sprintf(
-			"`journald publish %s %s candidate=%s actor=%s reason=TEXT` accepts an unknown candidate",
-			o.kind, o.group, o.candidate, o.actor)
+		publish := shell.Command("journald publish", o.kind, o.group, "candidate="+o.candidate, "actor="+o.actor, "reason=TEXT")
+		remedy = "`" + publish + "` accepts an unknown candidate"
 	case api.RemedyDryRun:
 		remedy = "the state has changed meanwhile, --dry-run shows the present one"
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 )
 
 // Exit codes of `journald check`, the same as for a Nagios plugin.
@@ -81,7 +82,7 @@ func newCheck(r *cli.Remote) *cobra.Command {
 			}
 			group, component, _ := strings.Cut(strings.Join(args, ""), "/")
 			if component != "" {
-				return unknownResult(fmt.Errorf("check takes a whole group, so run `journald check %s`", cli.Printable(group)))
+				return unknownResult(fmt.Errorf("check takes a whole group, so run `%s`", shell.Command("journald check", group)))
 			}
 			return k.run(c.Context(), group)
 		},

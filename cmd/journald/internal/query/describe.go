@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -130,7 +131,8 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 		line("Candidate "+living[i].Name, "%s", candidateText(&living[i], c.Eligibility, now))
 	}
 	if departed > 0 {
-		line("Departed", "%s, see `journald get candidates %s/%s --departed`", cli.Plural(departed, "candidate"), c.Group, c.Name)
+		list := shell.Command("journald get candidates --departed", c.Group+"/"+c.Name)
+		line("Departed", "%s, see `%s`", cli.Plural(departed, "candidate"), list)
 	}
 
 	for _, a := range c.GroupAlerts {

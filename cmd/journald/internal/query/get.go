@@ -14,6 +14,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
@@ -185,8 +186,8 @@ func (g *getCommand) checkFlags(resource, group, component string) error {
 		return fmt.Errorf("--from and --to are for events and terms; use --at for %s", resource)
 	case resource == "groups" && component != "":
 		return fmt.Errorf(
-			"groups have no component in their name; `journald get leaders %s/%s` shows the component",
-			group, component)
+			"groups have no component in their name; `%s` shows the component",
+			shell.Command("journald get leaders", group+"/"+component))
 	}
 	return nil
 }

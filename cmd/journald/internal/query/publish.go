@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -147,7 +148,7 @@ func (p *publishCommand) uploadError(err error, file *eventFile, linesSent int, 
 	}
 	return fmt.Errorf("%w\nthe first %d lines are stored; continue with\n"+
 		"  tail -n +%d %s | journald publish -f -",
-		err, linesSent, linesSent+1, p.file)
+		err, linesSent, linesSent+1, shell.File(p.file))
 }
 
 func completePublish(r *cli.Remote) cli.Completion {

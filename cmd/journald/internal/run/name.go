@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/lib/podname"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
@@ -98,7 +99,7 @@ func (n *namesake) report(s *client.Standing) {
 		n.hasWarned = true
 		if o.lease != "" && len(s.Leases) > 0 && !slices.Contains(s.Leases, o.component) {
 			o.logger.Warn("a process with another Lease reports under this name; give this one its own",
-				"flag", "--name "+podname.WithLease(o.name, o.lease))
+				"flag", "--name "+shell.Word(podname.WithLease(o.name, o.lease)))
 			return
 		}
 		o.logger.Warn("waiting for another process of this name to end or lose its lease", "candidate", o.name)

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/node"
 )
 
@@ -95,7 +97,7 @@ func printWelcome(ctx context.Context, p *cli.Process, n *node.Node, c *config.E
 	fmt.Fprintf(p.Err, "  %s get leaders\n", command)
 	if tokens := c.Auth.Tokens; tokens != "" {
 		fmt.Fprintf(p.Err, "For a name in auth.rules, `%s token create NAME --file %s > NAME.token` makes the token.\n",
-			os.Args[0], shellWord(tokens))
+			pathWord(os.Args[0]), pathWord(tokens))
 	}
 	if natsURL != "" {
 		fmt.Fprintf(p.Err, "NATS clients: %s\n", natsURL)
@@ -105,15 +107,15 @@ func printWelcome(ctx context.Context, p *cli.Process, n *node.Node, c *config.E
 // exampleCommand returns the program with the flags that reach this server at url.
 // The server's own certificate serves as the CA.
 func exampleCommand(n *node.Node, c *config.Effective, url string) string {
-	command, certificate := os.Args[0], n.Certificate()
+	command, certificate := pathWord(os.Args[0]), n.Certificate()
 	if certificate != nil {
 		url = "https://" + AddressInCertificate(n.Address(), certificate.Leaf)
 	}
 	if url != "http://127.0.0.1:8086" {
-		command += " --server " + url
+		command += " --server " + shell.Word(url)
 	}
 	if certificate != nil {
-		command += " --ca-file " + shellWord(c.TLS.Cert)
+		command += " --ca-file " + pathWord(c.TLS.Cert)
 	}
 
 	switch {
@@ -139,10 +141,5 @@ func AddressInCertificate(address string, certificate *x509.Certificate) string 
 	return net.JoinHostPort(cmp.Or(append(names, host)...), port)
 }
 
-// shellWord quotes a path if a shell would split or expand it.
-func shellWord(path string) string {
-	if !strings.ContainsAny(path, " \t'\"$&()*;<>?[]`|") {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-}
+// pathWord returns a path as a word of a command. Slashes need no quotes, and Windows accepts them.
+func pathWord(path string) string { return shell.Word(filepath.ToSlash(path)) }
