@@ -20,7 +20,16 @@ func newReference(source, introduction string) *strings.Builder {
 	return b
 }
 
-func TestGeneratedAlerts(t *testing.T) {
+// alertTemplate parses annotations as Prometheus does.
+func alertTemplate(text string) *template.Template {
+	replace := func(pattern, with, text string) string {
+		return regexp.MustCompile(pattern).ReplaceAllString(text, with)
+	}
+	return template.Must(template.New("").Funcs(template.FuncMap{"reReplaceAll": replace}).Parse("{{$labels := .}}{{$value := 1.0}}" + text))
+}
+
+// describeAlerts returns the reference of the rules, with their templates.
+func describeAlerts(t *testing.T) string {
 	const source = "deploy/prometheus/alerts.yaml"
 	text, err := os.ReadFile(root + source)
 	require.NoError(t, err)
@@ -43,11 +52,26 @@ func TestGeneratedAlerts(t *testing.T) {
 			fmt.Fprintf(b, "\n## %s\n\n%s (%s).\n\n%s\n", r.Alert, r.Annotations["summary"], r.Labels["severity"], r.Annotations["description"])
 		}
 	}
-	labels := map[string]string{}
-	for _, match := range regexp.MustCompile(`\$labels\.(\w+)`).FindAllStringSubmatch(b.String(), -1) {
+	return b.String()
+}
+
+func TestGeneratedAlerts(t *testing.T) {
+	text, labels := describeAlerts(t), map[string]string{}
+	for _, match := range regexp.MustCompile(`\$labels\.(\w+)`).FindAllStringSubmatch(text, -1) {
 		labels[match[1]] = strings.ToUpper(match[1])
 	}
 	var page strings.Builder
-	require.NoError(t, template.Must(template.New("").Parse("{{$labels := .}}{{$value := 1.0}}"+b.String())).Execute(&page, labels))
+	require.NoError(t, alertTemplate(text).Execute(&page, labels))
 	docpage.CheckGeneratedFile(t, root+"docs/reference/alerts.md", page.String())
+}
+
+// The characters of a group or a component mean nothing to a shell, but a member may have any name.
+func TestAlertRulesSuggestNoUnsafeName(t *testing.T) {
+	for _, member := range []string{"--unsafe", "=unsafe", "a;unsafe", "$(unsafe)"} {
+		var page strings.Builder
+		require.NoError(t, alertTemplate(describeAlerts(t)).Execute(&page, map[string]string{"member": member}))
+		for _, command := range regexp.MustCompile("`[^`]*`").FindAllString(page.String(), -1) {
+			require.NotContains(t, command, "unsafe")
+		}
+	}
 }

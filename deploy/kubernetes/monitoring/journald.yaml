@@ -292,8 +292,9 @@ spec:
             summary: "The member {{ $labels.member }} is unreachable"
             description: >-
               At least one instance does not hear it, so the next failure may cost the majority. Start it again, or repair
-              the network. If its machine is lost, take it out with `journald member remove {{ $labels.member }}` and
-              start a new one. `journald status` shows whom each instance hears.
+              the network. If its machine is lost, take it out with `journald member remove
+              {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}` and start a new one.
+              `journald status` shows whom each instance hears.
         - alert: CopiesMissing
           expr: min without (instance, pod) (journald_copies_reachable - journald_copies_wanted) < 0
           for: 5m
