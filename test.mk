@@ -31,7 +31,7 @@ gate: testenv lint test-kube java build elector chaos-workers bin/journald-$(LAS
 	JOURNALD_LIVES=81 $(GOTEST) -run '^TestLives$$' ./cmd/journald
 	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk ./test/integrations/flink
 	$(GOTEST) -tags servers -run '^Test(RecoveryInKubernetes|RecoveryInZooKeeper|NightIn.*)$$' ./projector/conformance
-	$(GOTEST) -tags servers,faults -run '^Test(Kill|LateEvents|FrozenInAPush)$$' ./test/faults/crash
+	$(GOTEST) -tags servers,faults -run '^Test(MainJob|Kill|LateEvents|FrozenInAPush)$$' ./test/faults/crash
 	CHAOS_PROGRAM=$(PROGRAM) $(GOTEST) -tags chaos -run 'Majority/two-down|Witnesses|Upgrade/last-three' ./test/chaos
 
 .PHONY: test-all

@@ -31,7 +31,7 @@ func TestReleasedAgentsHearOfAFailoverAfterEachPolicyKey(t *testing.T) {
 	for _, release := range journald.Releases(t) {
 		for _, key := range policykeys.All(t, base) {
 			t.Run(release.Commit+"/"+key.Name, func(t *testing.T) {
-				s := newShop(t, release, base)
+				s := newAgentPair(t, release, base)
 				for _, p := range append(key.Policies, base) {
 					if s.reload(p); p.Election == policy.Managed {
 						s.failOver()
@@ -46,8 +46,8 @@ func TestReleasedAgentsHearOfAFailoverAfterEachPolicyKey(t *testing.T) {
 	}
 }
 
-// shop is a journald with a leader and a standby, which are agents of a release.
-type shop struct {
+// agentPair is a journald with a leader and a standby, which are agents of a release.
+type agentPair struct {
 	t       *testing.T
 	release journald.Release
 	client  *journald.Client
@@ -58,8 +58,8 @@ type shop struct {
 	agents  []*journald.Process // the last is the standby, and the one before it leads
 }
 
-func newShop(t *testing.T, release journald.Release, p policy.Policy) *shop {
-	s := &shop{t: t, release: release, client: journald.NewClient(), dir: t.TempDir(), nats: testenv.FreeAddresses(t, 1)[0]}
+func newAgentPair(t *testing.T, release journald.Release, p policy.Policy) *agentPair {
+	s := &agentPair{t: t, release: release, client: journald.NewClient(), dir: t.TempDir(), nats: testenv.FreeAddresses(t, 1)[0]}
 	s.args = []string{"--data", t.TempDir(), "--nats-listen", s.nats, "--config", s.writeFile(p)}
 	s.server = bin.Start(t, s.args...)
 	s.startAgent()
@@ -68,7 +68,7 @@ func newShop(t *testing.T, release journald.Release, p policy.Policy) *shop {
 	return s
 }
 
-func (s *shop) writeFile(p policy.Policy) string {
+func (s *agentPair) writeFile(p policy.Policy) string {
 	text, err := json.Marshal(p)
 	require.NoError(s.t, err)
 	file := filepath.Join(s.dir, "journald.yaml")
@@ -76,7 +76,7 @@ func (s *shop) writeFile(p policy.Policy) string {
 	return file
 }
 
-func (s *shop) reload(p policy.Policy) {
+func (s *agentPair) reload(p policy.Policy) {
 	s.writeFile(p)
 	_, err := s.client.Do(s.t.Context(), http.MethodPost, s.server.URL()+"/-/reload", nil)
 	require.NoError(s.t, err)
@@ -89,7 +89,7 @@ func (s *shop) reload(p policy.Policy) {
 	})
 }
 
-func (s *shop) startAgent() {
+func (s *agentPair) startAgent() {
 	name := fmt.Sprint("web-", len(s.agents)+1)
 	s.agents = append(s.agents, s.release.Program().Agent(s.t, "--server", "nats://"+s.nats, writeConfig(s.t,
 		`{group: shop, candidate: %s, components: [web], address: web, election: managed, probe: {off: true},
@@ -104,7 +104,7 @@ func (s *shop) startAgent() {
 }
 
 // awaitHook waits until the newest agent is told to lead.
-func (s *shop) awaitHook() {
+func (s *agentPair) awaitHook() {
 	name := fmt.Sprint("web-", len(s.agents))
 	wait.Until(s.t, "the hook of "+name+" has run", func() bool {
 		_, err := os.Stat(filepath.Join(s.dir, name))
@@ -112,14 +112,14 @@ func (s *shop) awaitHook() {
 	})
 }
 
-func (s *shop) failOver() {
+func (s *agentPair) failOver() {
 	s.agents[len(s.agents)-2].Terminate(stepTimeout)
 	s.awaitHook()
 	s.startAgent()
 }
 
 // goBack lets the release verify and serve what this version has written.
-func (s *shop) goBack() {
+func (s *agentPair) goBack() {
 	s.verifyWith(s.release.Program())
 	s.server.Terminate(stepTimeout)
 	s.server = s.release.Program().Start(s.t, s.args...)
@@ -127,7 +127,7 @@ func (s *shop) goBack() {
 	s.verifyWith(s.release.Program())
 }
 
-func (s *shop) verifyWith(p *journald.Program) {
+func (s *agentPair) verifyWith(p *journald.Program) {
 	output, err := p.Command(s.t.Context(), "verify", "--server", s.server.URL()).CombinedOutput()
 	require.NoError(s.t, err, "%s", output)
 }
