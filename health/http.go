@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 
@@ -133,5 +133,5 @@ func (h HTTP) hasExpectedStatus(status int) bool {
 func firstLine(text string) string {
 	const maxLength = 200
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return errtext.Shorten(redact.Secrets(strings.ToValidUTF8(line, "?")), maxLength)
+	return eventtext.Shorten(redact.Secrets(strings.ToValidUTF8(line, "?")), maxLength)
 }

@@ -67,7 +67,7 @@ var (
 // readers see in the same order.
 type Log interface {
 	// Append stores all events or none, and returns when they are on disk
-	// (fsync). They must pass [Event.Validate], and they
+	// (fsync). The caller has validated them with [Event.Validate]. They
 	// get consecutive sequences in the given order. An event with the id
 	// of one from the last two minutes ([Event.HasIDOf]) is not stored again.
 	// Its Ack names the first one, or the error wraps [ErrIDReused] if the

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
@@ -59,6 +60,9 @@ func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 // rejects an oversized batch as invalid, so after that error appendAll tries
 // each half separately. A grant stays with the revoke before it, if possible.
 func (p *Projector) appendAll(ctx context.Context, events []journal.Event) (last uint64, err error) {
+	if err := eventtext.Check(events); err != nil {
+		return 0, err
+	}
 	acks, err := p.cfg.Log.Append(ctx, events...)
 	if err == nil {
 		return acks[len(acks)-1].Sequence, nil

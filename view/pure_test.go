@@ -25,7 +25,8 @@ func TestPureImports(t *testing.T) {
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",
 		"github.com/leadership-journal/journald/internal/lib/feature", "github.com/leadership-journal/journald/policy",
 		"github.com/leadership-journal/journald/internal/lib/podname", "github.com/leadership-journal/journald/internal/lib/watchkind",
-		"github.com/leadership-journal/journald/internal/lib/upgrade",
+		"github.com/leadership-journal/journald/internal/lib/upgrade", "github.com/leadership-journal/journald/internal/lib/shell",
+		"github.com/leadership-journal/journald/internal/lib/eventtext",
 	}
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 type fault struct{ reason, message string }
 
 func faultf(reason, format string, args ...any) *fault {
-	return &fault{reason, errtext.Shorten(fmt.Sprintf(format, args...), maxEventText)}
+	return &fault{reason, eventtext.Shorten(fmt.Sprintf(format, args...), maxEventText)}
 }
 
 // Error implements error.

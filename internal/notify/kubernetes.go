@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/backends"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 )
 
 const (
@@ -86,7 +87,7 @@ func (e endpoint) event(notifications []notification) *corev1.Event {
 		InvolvedObject: e.objectOf(n),
 		Type:           corev1.EventTypeNormal,
 		Reason:         reasons[n.Kind],
-		Message:        errtext.Shorten(oneLine(n.Text), maxEventText-len(n.Link)-1) + " " + n.Link,
+		Message:        eventtext.Shorten(oneLine(n.Text), maxEventText-len(n.Link)-1) + " " + n.Link,
 		Source:         corev1.EventSource{Component: "journald"},
 		FirstTimestamp: metav1.NewTime(notifications[0].Time),
 		LastTimestamp:  metav1.NewTime(n.Time),

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 )
 
 const (
@@ -28,7 +28,7 @@ func slackMessage(message []notification, page string) map[string]any {
 	shown := 0
 	for ; shown < len(message); shown++ {
 		n := &message[shown]
-		line := slackText(errtext.Shorten(strings.TrimPrefix(n.subject()+": "+n.Text, ": "), maxSlackLine))
+		line := slackText(eventtext.Shorten(strings.TrimPrefix(n.subject()+": "+n.Text, ": "), maxSlackLine))
 		if lines.Len()+len(line) > maxSlackLines {
 			break
 		}

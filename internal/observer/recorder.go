@@ -601,6 +601,9 @@ func (r *Recorder) appendDated(
 			Data:      data[i],
 		}
 	}
+	if err := eventtext.Check(events); err != nil {
+		return nil, err
+	}
 
 	for range retry.Backoff(ctx, minRetryDelay, maxRetryDelay) {
 		acks, err = r.journal.Log.Append(ctx, events...)

@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/service/campaign"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -174,6 +175,9 @@ func (i *campaignInstance) AwaitChange(ctx context.Context) bool {
 const campaignEventSize = 1 << 10
 
 func (i *campaignInstance) Submit(ctx context.Context, events ...journal.Event) ([]api.Ack, error) {
+	if err := eventtext.Check(events); err != nil {
+		return nil, err
+	}
 	batch := &Batch{Events: events, Size: len(events) * campaignEventSize}
 	return i.service.Submit(ctx, batch, Wait{Until: WaitApplied, Timeout: i.service.CatchUpTimeout})
 }

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/journal"
@@ -46,6 +45,6 @@ func hideSecrets(data journal.Data) {
 // hideIn also shortens the reason, since a mask may be longer than its secret.
 func hideIn(reason *string, hide func(string) string) {
 	if *reason != "" {
-		*reason = errtext.Shorten(hide(*reason), eventtext.MaxBytes)
+		*reason = eventtext.Shorten(hide(*reason), eventtext.MaxBytes)
 	}
 }

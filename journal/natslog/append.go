@@ -197,9 +197,6 @@ func isProjectorRecord(e *journal.Event) bool {
 }
 
 func newOutgoingMessage(e *journal.Event) (*outgoingMessage, error) {
-	if err := e.Validate(); err != nil { // no reader would accept the record
-		return nil, err
-	}
 	data, err := e.Encode()
 	if err != nil {
 		return nil, err

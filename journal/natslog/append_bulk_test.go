@@ -21,11 +21,6 @@ func TestBatchIsAllOrNothing(t *testing.T) {
 		require.ErrorIs(t, err, journal.ErrInvalid)
 		require.ErrorContains(t, err, "event 2 of 2")
 
-		unreadable := confirm("b")
-		unreadable.Data = &journal.Revoke{Session: "s", Reason: "failed:\r"}
-		_, err = l.Append(ctx, confirm("a"), unreadable)
-		require.ErrorContains(t, err, "control character")
-
 		big := confirm("c")
 		big.Data.(*journal.Confirm).Address = strings.Repeat("x", journal.MaxSize)
 		_, err = l.Append(ctx, confirm("a"), big)

@@ -3,8 +3,8 @@ package errtext
 
 import (
 	"strings"
-	"unicode/utf8"
 
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 
@@ -28,27 +28,5 @@ func Reason(err error) string {
 	if text == "" {
 		return "failed, and did not say why"
 	}
-	return Shorten(text, maxReason)
-}
-
-// Shorten removes the middle of a text that is longer than maxBytes. The
-// beginning of an error names the operation, and the end has the cause. A
-// maxBytes below 16 counts as 16.
-func Shorten(text string, maxBytes int) string {
-	const ellipsis, minBytes = " … ", 16
-	maxBytes = max(maxBytes, minBytes)
-	if len(text) <= maxBytes {
-		return text
-	}
-
-	// Keep text[:head] and text[tail:], without splitting a character.
-	head := maxBytes / 2
-	tail := len(text) - (maxBytes - head - len(ellipsis))
-	for !utf8.RuneStart(text[head]) {
-		head--
-	}
-	for !utf8.RuneStart(text[tail]) {
-		tail++
-	}
-	return text[:head] + ellipsis + text[tail:]
+	return eventtext.Shorten(text, maxReason)
 }

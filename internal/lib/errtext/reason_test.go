@@ -16,7 +16,6 @@ func TestReason(t *testing.T) {
 	text := " no\nspace\x00left\xff\n"
 	require.Equal(t, "no; space left?", errtext.Reason(errors.New(text)))
 	require.Equal(t, "failed, and did not say why", errtext.Reason(errors.New("")))
-	require.Equal(t, "01234567 … hij", errtext.Shorten("0123456789abcdefghij", 8))
 }
 
 func TestReasonIsValidInEvents(t *testing.T) {

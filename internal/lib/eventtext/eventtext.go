@@ -4,8 +4,8 @@ package eventtext
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
-	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -15,12 +15,34 @@ const MaxBytes = 4096
 // Fit returns a text that an event may contain. A text of at most [MaxBytes] that is valid already stays as it is.
 func Fit(text string) string {
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "?"), "\r\n", "\n")
-	return errtext.Shorten(strings.Map(func(r rune) rune {
+	return Shorten(strings.Map(func(r rune) rune {
 		if (r < ' ' && r != '\t' && r != '\n') || r == 0x7f {
 			return ' '
 		}
 		return r
 	}, text), MaxBytes)
+}
+
+// Shorten removes the middle of a text that is longer than maxBytes. The
+// beginning of an error names the operation, and the end has the cause. A
+// maxBytes below 16 counts as 16.
+func Shorten(text string, maxBytes int) string {
+	const ellipsis, minBytes = " … ", 16
+	maxBytes = max(maxBytes, minBytes)
+	if len(text) <= maxBytes {
+		return text
+	}
+
+	// Keep text[:head] and text[tail:], without splitting a character.
+	head := maxBytes / 2
+	tail := len(text) - (maxBytes - head - len(ellipsis))
+	for !utf8.RuneStart(text[head]) {
+		head--
+	}
+	for !utf8.RuneStart(text[tail]) {
+		tail++
+	}
+	return text[:head] + ellipsis + text[tail:]
 }
 
 // FitAll applies [Fit] to the explanations in the data of a decision or an observation.
@@ -80,6 +102,17 @@ func CheckAddress(address string, properties map[string]string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("the address can't be stored: %w", err)
+	}
+	return nil
+}
+
+// Check returns an error for the first event that no reader would accept. The log stores any event, and the effect of
+// such a one would be lost in silence.
+func Check(events []journal.Event) error {
+	for i := range events {
+		if err := events[i].Validate(); err != nil {
+			return fmt.Errorf("journald has made an invalid %s: %w", events[i].Data.Kind(), err)
+		}
 	}
 	return nil
 }

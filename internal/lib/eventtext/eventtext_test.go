@@ -72,3 +72,15 @@ func TestCheckAddress(t *testing.T) {
 		require.ErrorIs(t, eventtext.CheckAddress("a:80", map[string]string{"zone": bad}), journal.ErrInvalid)
 	}
 }
+
+func TestShorten(t *testing.T) {
+	require.Equal(t, "01234567 … hij", eventtext.Shorten("0123456789abcdefghij", 8))
+}
+
+func TestCheck(t *testing.T) {
+	event := func(reason string) journal.Event {
+		return journal.Event{ID: "1", Source: "candidate/a", Group: "g", Component: "c", Data: &journal.Revoke{Session: "s", Reason: reason}}
+	}
+	require.NoError(t, eventtext.Check([]journal.Event{event("lost")}))
+	require.ErrorIs(t, eventtext.Check([]journal.Event{event("lost"), event("failed:\r")}), journal.ErrInvalid)
+}
