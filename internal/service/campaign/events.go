@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -146,7 +148,10 @@ func (c *caller) healthRun() *journal.Health {
 }
 
 // asReason makes any text fit into an event, so that a stack trace does not get a renewal refused.
-func asReason(text string) string { return errtext.Reason(errors.New(text)) }
+func asReason(text string) string {
+	const maxSearched = 16 << 10 // the search for secrets takes seconds for a megabyte
+	return errtext.Reason(errors.New(eventtext.Shorten(strings.ToValidUTF8(text, "?"), maxSearched)))
+}
 
 // reportHealth stores a run until the candidate's rank agrees with it, or if a yield waits for one. A leader
 // keeps its lease if the journal is unavailable, and its next request reports again.
