@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 )
 
 // paste gives the suggested command in a text to a shell, and returns the arguments that journald gets from it.
@@ -44,4 +46,9 @@ func TestSuggestedCommandsCanBePasted(t *testing.T) {
 	const file = "a b;c.gz"
 	require.Contains(t, s.run("export", "-f", file).err, "gzip > '"+file+"'`")
 	require.Equal(t, []string{"check", "a;b"}, paste(t, s.run("check", "a;b/web").err, "check"))
+}
+
+func TestSuggestedCommandStaysOnOneLine(t *testing.T) {
+	const command = "(`journald include shop reboot --reason TEXT`),"
+	require.Equal(t, "it is barred\nuntil\n"+command+"\nor for good", cli.WrapText("it is barred until "+command+" or for good", 16))
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -106,7 +107,10 @@ func WrapIndented(columns int, text string) string {
 		"\n"+strings.Repeat(" ", columns))
 }
 
-// WrapText reflows paragraphs into lines of at most width runes. A longer word
+// unbreakable matches a word, or a whole suggested command, whose second line would be a command of its own when it is pasted.
+var unbreakable = regexp.MustCompile("(?:`journald [^`]*`|\\S)+")
+
+// WrapText reflows paragraphs into lines of at most width runes. A longer word or command
 // gets a line to itself. Blank and indented lines end a paragraph and are kept
 // as they are, which preserves tables and examples.
 func WrapText(text string, width int) string {
@@ -118,7 +122,7 @@ func WrapText(text string, width int) string {
 			inParagraph = false
 			continue
 		}
-		for word := range strings.FieldsSeq(line) {
+		for _, word := range unbreakable.FindAllString(line, -1) {
 			last := len(lines) - 1
 			if inParagraph && fitsOnLine(lines[last], word, width) {
 				lines[last] += " " + word
