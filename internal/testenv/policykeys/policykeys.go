@@ -4,6 +4,7 @@ package policykeys
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ func All(tb testing.TB, base policy.Policy) []Key {
 func keysBelow(tb testing.TB, base policy.Policy, prefix string, parent reflect.Type, path []int) (keys []Key) {
 	tb.Helper()
 	for i := range parent.NumField() {
-		field, index := parent.Field(i), append(path[:len(path):len(path)], i)
+		field, index := parent.Field(i), slices.Concat(path, []int{i})
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if name == "" {
 			name = strings.ToLower(field.Name)
