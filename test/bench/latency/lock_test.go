@@ -48,7 +48,8 @@ func (l *lockLoop) report(b *testing.B, session, address string, lock *journal.L
 	var running sync.WaitGroup
 	l.abandon = func() { cancel(); running.Wait() }
 	running.Go(func() {
-		for answer := (api.LockResult{}); sleep.For(ctx, time.Duration(answer.AskAgainInMs)*time.Millisecond); {
+		// journald asks a replica with this many wins to pause. Then no request would wait, as one does before a real win.
+		for answer := (api.LockResult{}); ctx.Err() == nil; {
 			l.request.Serial++
 			if err := post(ctx, l.client, "http://"+l.address+"/v1/groups/g/components/rest/lock", l.request, &answer); err == nil {
 				l.request.Cursor = answer.Cursor
