@@ -275,6 +275,9 @@ func (t *termRun) reportGrant(grant journal.Grant) bool {
 		c.logger.Warn("the journal can't order the term by its lock", "component", t.term.Component, "warning", acks[0].Warning)
 	}
 	t.term.epoch.set(acks[0].Sequence)
-	c.postToLoop(func(*candidate) { t.grantSequence = acks[0].Sequence })
+	c.postToLoop(func(c *candidate) {
+		t.grantSequence = acks[0].Sequence
+		c.applyJournalState(c.journalState) // the end of the term may have arrived before this acknowledgement
+	})
 	return true
 }

@@ -65,6 +65,23 @@ func TestElectedLeaderIsRecordedAndYields(t *testing.T) {
 	})
 }
 
+func TestTermIsReportedAgainIfItsEndOvertakesTheAcknowledgement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim, latch := newSimulation(t, policy.Default()), newLatch()
+		<-latch.token
+		a := startService(t, sim, "a", latch.configure)
+		advance(time.Minute)
+		a.client.delayResponses(time.Second)
+		latch.token <- struct{}{}
+		sim.waitFor(t, "a leads", isLedBy("a"))
+
+		session := sim.recordsOf(t, "grant")[0].Event.Data.(*journal.Grant).Session
+		sim.publish("web", &journal.Revoke{Session: session, Candidate: "a", Reason: "lost"})
+		advance(time.Second + minGrantResendWait)
+		require.Equal(t, 2, sim.countRecords("grant"))
+	})
+}
+
 func TestBadTextSpoilsNoLaterReportOfATerm(t *testing.T) {
 	for fault, bad := range badtext.All() {
 		t.Run(fault, func(t *testing.T) {
