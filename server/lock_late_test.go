@@ -44,12 +44,17 @@ func TestOneLateRequestBringsBackNoDeadLeader(t *testing.T) {
 
 func TestHigherRevisionAfterARebuiltStore(t *testing.T) {
 	for name, story := range map[string]func(t *testing.T, s *lockStory){
-		"a holder that was only cut off returns with its second request": func(t *testing.T, s *lockStory) {
+		"a holder that was only cut off returns after 10 s": func(t *testing.T, s *lockStory) {
 			s.rebuildsTheStore()
-			first := s.a.once()
-			require.Contains(t, first.Reason, "ask again")
-			require.Zero(t, first.Epoch)
-			require.NotZero(t, s.a.once().Epoch)
+			pollFor(11*time.Second, s.a, s.b)
+			require.NotZero(t, s.a.ask().Epoch)
+		},
+		"a holder that wakes up and notices its loss displaces nobody": func(t *testing.T, s *lockStory) {
+			s.rebuildsTheStore()
+			epoch := s.b.ask().Epoch
+			pollFor(3*time.Second, s.a, s.b)
+			s.a.letsGo().ask()
+			require.Equal(t, epoch, s.b.ask().Epoch)
 		},
 		"a standby wins with its first report of the lock": func(t *testing.T, s *lockStory) {
 			s.rebuildsTheStore()

@@ -143,8 +143,12 @@ func (f *lockFacts) hasClaim() bool {
 		return false
 	case f.holds():
 		return f.isFromBackup
-	case !f.isKnown || f.isHigher():
+	case !f.isKnown:
 		return true
+	case f.isHigher():
+		// After a fall it may have held the lock of the former store, and be about to notice.
+		// Its return would then keep the true holder out for five minutes, by rule Correction.
+		return !f.hasFallen || f.seen().lasted >= repeatAfter
 	case f.Cursor == "" || f.next.at.UnixMilli() < f.last.repeatsAt:
 		return false
 	case f.isLower():
