@@ -28,6 +28,7 @@ test: scenarios ### run the tests without a build tag: no clusters, real backend
 .PHONY: gate
 gate: testenv lint test-kube java build elector chaos-workers bin/journald-$(LAST_RELEASE) ### run what CI runs after make test (Debian, as root)
 	CGO_ENABLED=1 $(GOTEST) -race ./alive ./candidate ./client ./health ./journal/natslog ./projector ./server
+	JOURNALD_DEPTH=2 $(GOTEST) ./test/search
 	JOURNALD_LIVES=81 $(GOTEST) -run '^TestLives$$' ./cmd/journald
 	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk ./test/integrations/flink
 	$(GOTEST) -tags servers -run '^Test(RecoveryInKubernetes|RecoveryInZooKeeper|NightIn.*)$$' ./projector/conformance

@@ -1,0 +1,60 @@
+package search
+
+import (
+	"slices"
+	"time"
+)
+
+// exception is a case that docs/reference/guarantees.md takes out of a promise. Each is as narrow here as it is there.
+type exception string
+
+const (
+	unnoticedLoss    exception = "a former holder still claims the lock"
+	concurrentClaims exception = "two claims without revisions are handled together"
+	lostFence        exception = "a replaced instance writes to a deleted object"
+	formerStore      exception = "a revision of the former store delays the holder"
+)
+
+func (j *judge) except(e exception) {
+	if !slices.Contains(j.exceptions, e) {
+		j.tell("EXCEPTION: %s", e)
+		j.exceptions = append(j.exceptions, e)
+	}
+}
+
+// excuseReturn returns the exception by which the target may show a term after a newer one, or "".
+func (j *judge) excuseReturn(t, newer *term, writer *instance) exception {
+	if writer != j.active && !j.hadFence {
+		return lostFence
+	}
+	if j.route.isManaged || (t.revision != nil && t.store == newer.store) {
+		return ""
+	}
+	isNews := t.firstGrantStored > newer.lastGrantStored
+	switch {
+	case t.isClaimedAfterItsEnd && (isNews || !newer.isReported()):
+		return unnoticedLoss
+	case isNews && t.revision == nil && t.lastClaimArrived < newer.lastGrantStored:
+		return concurrentClaims
+	}
+	return ""
+}
+
+// isReported reports whether a term's holder still has the lock, and can tell journald.
+func (t *term) isReported() bool {
+	r := t.replica
+	return t.lock.holder() == t && !r.isDead && !r.isFrozen && !r.isCutOff
+}
+
+// timeToShow returns the time within which the target must show a holder.
+func (j *judge) timeToShow(t *term) time.Duration {
+	for _, other := range j.terms {
+		if other.lock == t.lock && other.store < t.store && other.lastGrantStored > t.wonAt {
+			if time.Since(later(t.since, j.calmFrom)) > showWithin {
+				j.except(formerStore)
+			}
+			return 15 * time.Minute // five minutes of reports, between which the package candidate waits up to as long
+		}
+	}
+	return showWithin
+}

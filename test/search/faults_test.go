@@ -1,0 +1,246 @@
+package search
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// fault is one thing that can go wrong.
+type fault struct {
+	name, text string
+
+	// fits reports whether it is tried between two steps. The first is nil if time has just jumped. A fault
+	// is not tried again after a step that it can't depend on, since the outcome would be the same.
+	fits   func(last, due *step) bool
+	inject func(due *step)
+}
+
+// faultKind returns the faults of one kind in a world, such as one for each replica.
+type faultKind func(*world) []fault
+
+// only keeps the faults that concern one node.
+func only(node string, kind faultKind) faultKind {
+	return func(w *world) []fault {
+		return slices.DeleteFunc(kind(w), func(f fault) bool { return !strings.HasSuffix(f.name, "-"+node) })
+	}
+}
+
+func isArrival(_, due *step) bool { return due.kind == arrival }
+
+func lateRequest(d time.Duration) faultKind {
+	return func(w *world) []fault {
+		return []fault{{fmt.Sprint("late-", d), fmt.Sprint("the next request is delayed by ", d), isArrival, func(due *step) {
+			w.remove(due)
+			w.resend(due, d, "late")
+		}}}
+	}
+}
+
+func repeatedRequest(d time.Duration) faultKind {
+	return func(w *world) []fault {
+		return []fault{{fmt.Sprint("repeat-", d), fmt.Sprint("the next request is repeated after ", d), isArrival, func(due *step) {
+			twin := *due.request
+			twin.isAbandoned = func() bool { return true }
+			w.resend(twin.arrival(), d, "again")
+		}}}
+	}
+}
+
+func (w *world) resend(arrival *step, d time.Duration, how string) {
+	w.note(arrival.request.sender.name, arrival.text+how, uint64(d))
+	run := arrival.run
+	arrival.text, arrival.preemptedAt = arrival.text+" "+how, 0
+	arrival.run = func() {
+		w.disturbFor(0)
+		run()
+	}
+	w.disturbFor(d)
+	w.after(d, arrival)
+}
+
+func unansweredRequest(w *world) []fault {
+	isAnswer := func(_, due *step) bool { return due.kind == answer && due.request != nil }
+	return []fault{{"unanswered", "the next answer is lost", isAnswer, func(due *step) {
+		w.remove(due)
+		w.note(due.actor.name, due.text+" lost", 0)
+		w.disturbFor(15 * time.Second) // the longest timeout of a client
+	}}}
+}
+
+// ofReplica returns a fault for each running replica. It is tried after each of that replica's own steps.
+func ofReplica(name, text string, inject func(*replica)) faultKind {
+	return func(w *world) (faults []fault) {
+		for _, n := range w.nodes {
+			fits := func(last, _ *step) bool {
+				r := n.replica
+				return r != nil && r.isUp() && !r.isFrozen && (last == nil || last.kind == scripted || last.actor == &r.process)
+			}
+			faults = append(faults, fault{name + "-" + n.name, fmt.Sprintf(text, n.name), fits, func(*step) {
+				w.note(n.name, name, 0)
+				inject(n.replica)
+			}})
+		}
+		return faults
+	}
+}
+
+func killedReplica(w *world) []fault { return ofReplica("kill", "%s is killed", (*replica).kill)(w) }
+
+func restartedReplica(w *world) []fault {
+	return ofReplica("restart", "%s is killed, and will be restarted", func(r *replica) {
+		r.kill()
+		w.disturbFor(2 * time.Second)
+		w.after(2*time.Second, &step{kind: scripted, text: r.name + " starts again", run: func() { w.startReplica(r.node) }})
+	})(w)
+}
+
+func frozenReplica(d time.Duration) faultKind {
+	return ofReplica(fmt.Sprint("freeze-", d), "%s is frozen for "+d.String(), func(r *replica) { r.freeze(d) })
+}
+
+// failingCheck is tried once in each round, since a replica notices it only with its next check.
+func failingCheck(w *world) (faults []fault) {
+	for _, n := range w.nodes {
+		fits := func(last, _ *step) bool { return last == nil && !n.isSick.Load() }
+		faults = append(faults, fault{"fail-" + n.name, "the disk of " + n.name + " fills up", fits, func(*step) { w.sicken(n, true) }})
+	}
+	return faults
+}
+
+func (w *world) sicken(n *node, isSick bool) {
+	w.note(n.name, fmt.Sprint("sick ", isSick), 0)
+	n.isSick.Store(isSick)
+}
+
+// after fits when time has jumped, and after each step of a kind.
+func after(k kind) func(last, due *step) bool {
+	return func(last, _ *step) bool { return last == nil || last.kind == scripted || last.kind == k }
+}
+
+func rebuiltStore(w *world) []fault {
+	if w.route.isManaged {
+		return nil
+	}
+	return []fault{{"rebuild", "the store of the locks is rebuilt", after(locking), func(*step) {
+		for _, l := range w.locks {
+			l.rebuild()
+		}
+	}}}
+}
+
+// erasedEntries is also tried before each write and append, which the event of the watch then races.
+func erasedEntries(w *world) []fault {
+	fits := func(last, due *step) bool {
+		return len(w.target.Show().Entries) > 0 && (after(writing)(last, due) || due.kind == writing || due.kind == appending)
+	}
+	return []fault{{"erase", "somebody erases the entries of the target", fits, func(*step) {
+		w.target.Change(func(s *sim.State) { clear(s.Entries) })
+		w.targetChanged(nil)
+	}}}
+}
+
+// deletedObject is tried before each write, which then finds no fence.
+func deletedObject(w *world) []fault {
+	fits := func(_, due *step) bool { return w.target.Show().Sequence != 0 && due.kind == writing }
+	return []fault{{"delete", "somebody deletes the object of the target", fits, func(*step) {
+		w.target.Drop()
+		w.targetChanged(nil)
+	}}}
+}
+
+const (
+	takeoverAfter     = 10 * time.Second // the lease of an instance
+	instanceFrozenFor = 40 * time.Second
+)
+
+// takeover freezes the active instance in a write to the journal or the target, which takes effect when the instance continues.
+func takeover(w *world) []fault {
+	fits := func(_, due *step) bool {
+		isWrite := due.kind == appending || due.kind == writing
+		return isWrite && due.actor == &w.active.process && !w.instances[0].isFrozen && !w.instances[1].isFrozen
+	}
+	return []fault{{"takeover", fmt.Sprint("the active instance is frozen for ", instanceFrozenFor), fits, func(*step) {
+		frozen, standby := w.instances[0], w.instances[1]
+		if w.active != frozen {
+			frozen, standby = standby, frozen
+		}
+		frozen.freeze()
+		w.disturbFor(instanceFrozenFor)
+		w.after(takeoverAfter, &step{kind: scripted, text: standby.name + " gets the lease", run: standby.getLease})
+		w.after(instanceFrozenFor, &step{kind: scripted, text: frozen.name + " continues", run: func() {
+			w.disturbFor(0)
+			frozen.thaw()
+			w.after(time.Second, &step{run: frozen.loseLease})
+		}})
+	}}}
+}
+
+// Operators' commands are checked against the view, so they are tried after each of its changes.
+
+func forget(w *world) (faults []fault) {
+	for _, l := range w.locks {
+		faults = append(faults, fault{"forget-" + l.component, "an operator runs forget " + l.component, after(delivery), func(*step) {
+			order := &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"}
+			w.active.projector.Read(func(v *view.View) { // as the command does
+				if c := v.Component(group, l.component); c != nil && c.Term != nil {
+					order.Session = c.Term.Session
+				} else if c != nil && c.Leader() != nil {
+					order.Session = c.Leader().Session
+				}
+			})
+			w.command(l.component, order, func() {})
+		}})
+	}
+	return faults
+}
+
+func transfer(w *world) (faults []fault) {
+	l := w.locks[0]
+	for _, n := range w.nodes {
+		text := fmt.Sprintf("an operator runs transfer %s --to %s", l.component, n.name)
+		faults = append(faults, fault{"transfer-" + n.name, text, after(delivery), func(*step) {
+			w.command(l.component, &journal.Transfer{To: n.name, Order: journal.Order{Actor: "alice", Reason: "maintenance"}}, func() {})
+		}})
+	}
+	return faults
+}
+
+func exclude(w *world) (faults []fault) {
+	for _, n := range w.nodes {
+		fits := func(last, due *step) bool { return !n.isExcluded && after(delivery)(last, due) }
+		faults = append(faults, fault{"exclude-" + n.name, "an operator runs exclude " + n.name, fits, func(*step) {
+			order := &journal.Exclude{Candidate: n.name, Order: journal.Order{Actor: "alice", Reason: "maintenance"}}
+			w.command("", order, func() { n.isExcluded = true })
+		}})
+	}
+	return faults
+}
+
+func (w *world) command(component string, data journal.Data, accepted func()) {
+	s, e := w.active.service, journal.Event{ID: uuid.NewString(), Source: "operator/alice", Group: group, Component: component, Data: data}
+	e.Time = time.Now().UTC()
+	givenAt := w.decisions
+	w.tasks.Go(func() {
+		_, err := s.Order(w.ctx, &service.Batch{Events: []journal.Event{e}}, service.Wait{Until: service.WaitApplied, Timeout: time.Minute})
+		w.post(nil, func() {
+			if err != nil {
+				w.tell("The command fails: %v", err)
+				problem, ok := errors.AsType[*api.Error](err)
+				w.isPointless = w.deviatedAt == givenAt && ok && len(problem.Events) == 0 && problem.Status < 500
+				return
+			}
+			accepted()
+		})
+	})
+}

@@ -1,0 +1,159 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// progress is how far the search of one schedule has come.
+type progress struct {
+	isSearching    bool // the beginning is over
+	deviatedAt     int  // the decision
+	isPointless    bool // that deviation was a command which has been refused, so nothing new can follow
+	round          round
+	searchedRounds []uint32 // their steps
+}
+
+// round has the steps between two jumps of time.
+type round struct {
+	last             *step
+	steps, firstStep uint32 // checksums
+	hasChanged       bool   // by a fault or an act, or in a lock or the target
+	hasAppended      bool
+	offers           []deviation
+}
+
+// outcome is the result of a schedule.
+type outcome struct {
+	broken     error       // a promise
+	exceptions []exception // that the judge has applied
+	offers     []deviation // those that can follow the schedule's last one
+	isMerged   bool        // with another schedule, so it was not played to its end
+}
+
+var errDiverged = errors.New("the replay took other steps than the schedule that it extends, so this world is not deterministic")
+
+// play must run in a bubble of testing/synctest. The narrative may be nil.
+func play(ctx context.Context, s *setting, schedule []deviation, v *visited, n *narrative) (o outcome) {
+	ctx, stop := context.WithCancel(ctx)
+	w := newWorld(ctx, s)
+	defer w.tasks.Wait()
+	defer stop()
+
+	w.narrative, w.past = n, past{seed: v.seed, parts: map[string]uint64{}}
+	if o.broken = w.startJournald(); o.broken != nil {
+		return o
+	}
+	w.perform(slices.Concat(s.beginning, s.acts))
+	var last uint64 // fingerprint, so that a schedule does not meet itself
+	for rest, isSettled := schedule, false; !isSettled; w.idle(5 * time.Second) {
+		rest, o.broken = w.playRound(rest)
+		offers := w.endRound()
+		o.offers, o.exceptions = append(o.offers, offers...), w.judge.exceptions
+		if o.broken == nil {
+			isSettled, o.broken = w.judge.checkProgress()
+		}
+		switch {
+		case o.broken != nil:
+			return o
+		case w.isPointless && len(rest) == 0:
+			o.isMerged = true
+			return o
+		case isSettled && len(rest) > 0:
+			return outcome{broken: fmt.Errorf("the schedule has ended before decision %d", rest[0].decision)}
+		case len(offers) > 0 && w.fingerprint() != last:
+			last = w.fingerprint()
+			if o.isMerged = !v.add(last, schedule); o.isMerged {
+				return o
+			}
+		}
+	}
+	o.broken = w.judge.checkJournal()
+	return o
+}
+
+// playRound takes steps until time must pass or a promise is broken, and returns the deviations that are left.
+func (w *world) playRound(schedule []deviation) ([]deviation, error) {
+	for {
+		due, hasRival := w.next()
+		if err := w.judge.checkStep(); err != nil || due == nil {
+			return schedule, err
+		}
+		w.decide(due)
+		if len(schedule) > 0 && int(schedule[0].decision) == w.decisions {
+			if err := w.deviate(schedule[0], due); err != nil {
+				return nil, err
+			}
+			schedule = schedule[1:]
+			continue
+		}
+		if len(schedule) == 0 && w.isSearching && !w.isPointless {
+			w.collectOffers(due, hasRival)
+		}
+		if due.kind == scripted || due.kind == locking {
+			w.note(due.text, "", 0)
+		}
+		if w.isSearching || due.kind <= locking { // the beginning is told in short
+			w.tell("%s", due.text)
+		}
+		w.take(due)
+		w.round.last, w.round.steps = due, checksum(w.round.steps, due)
+		w.round.firstStep = cmp.Or(w.round.firstStep, w.round.steps)
+	}
+}
+
+func (w *world) deviate(d deviation, due *step) error {
+	w.isPointless, w.deviatedAt = false, w.decisions
+	switch {
+	case d.history != 0 && d.history != w.history:
+		return errDiverged
+	case d.fault == preemption:
+		w.preempt(due)
+	case !w.faults[d.fault].fits(w.round.last, due):
+		return fmt.Errorf("the fault %s is not possible before %s", w.faults[d.fault].name, due.text)
+	default:
+		w.tell("FAULT: %s", w.faults[d.fault].text)
+		w.faults[d.fault].inject(due)
+	}
+	w.disturbFor(0)
+	return nil
+}
+
+func (w *world) collectOffers(due *step, hasRival bool) {
+	offer := func(fault int) {
+		w.round.offers = append(w.round.offers, deviation{decision: int32(w.decisions), fault: int32(fault), history: w.history})
+	}
+	if hasRival && due.kind != scripted {
+		offer(preemption)
+	}
+	for i := range w.faults {
+		if w.faults[i].fits(w.round.last, due) {
+			offer(i)
+		}
+	}
+}
+
+// endRound returns the deviations to try in the round. Most rounds, such as a replica's heartbeat, recur every few
+// seconds. Those are searched again only after a fault, an act, or a change of a lock or of the target.
+func (w *world) endRound() (offers []deviation) {
+	r := w.round
+	if w.round = (round{}); r.hasChanged {
+		w.searchedRounds = w.searchedRounds[:0]
+	} else if !r.hasAppended { // heartbeats of different replicas have nothing to do with each other
+		r.steps = r.firstStep
+		r.offers = slices.DeleteFunc(r.offers, func(d deviation) bool { return d.fault == preemption })
+	}
+	isNew := !slices.Contains(w.searchedRounds, r.steps)
+	if w.narrative != nil {
+		w.narrative.endRound(r.hasChanged || (isNew && r.hasAppended))
+	}
+	if !isNew {
+		return nil
+	}
+	w.searchedRounds = append(w.searchedRounds, r.steps)
+	return r.offers
+}

@@ -1,0 +1,69 @@
+//go:build servers
+
+package search
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+)
+
+// TestSearchCanFail breaks the product in one place at a time, and runs the search on the result.
+func TestSearchCanFail(t *testing.T) {
+	for _, c := range []struct{ name, file, old, broken, world, finding string }{
+		{
+			"a late request wins by the revision of a former store", "internal/service/campaign/report_decide.go",
+			"!f.isOpen && !f.winsByRevision() &&", "!f.isOpen && !f.isHigher() &&", "report/crash", "a former leader is back",
+		},
+		{
+			"forget leaves the term of a returning leader open", "projector/outlastingterms.go",
+			"case g.Policy.Election != policy.Managed && !w.wasOvertaken():", "case false:", "report/partition", "the target has not shown a",
+		},
+		{
+			"an open page lets an unhealthy replica contend", "view/steering.go",
+			"mayWaitForAnother(c *Component) bool {", "mayWaitForAnother(c *Component) bool { return !isAlertActive(c.Alerts, alertNoLeader);",
+			"report/outage", "the unhealthy a has not yielded",
+		},
+		{
+			"the target has no fence", "projector/owner.go",
+			"case fence > d.Sequence:", "case false:", "report/takeover", "a former leader is back",
+		},
+		{
+			"a managed leader works for its whole lease", "candidate/lease.go",
+			"return lease / 3 * 2", "return lease", "managed/partition", "at once",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			route, story, _ := strings.Cut(c.world, "/")
+			search := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay(t, c.file, c.old, c.broken),
+				"-run", "^TestSearch$/^"+route+"$/^"+story+"$", ".")
+			search.Env = append(os.Environ(), "JOURNALD_DEPTH=2")
+			output, err := search.CombinedOutput()
+			require.Error(t, err, "%s", output)
+			require.Regexp(t, "BROKEN: .*"+c.finding, string(output))
+			t.Logf("%s", output)
+		})
+	}
+}
+
+// overlay returns a file for the go command's flag -overlay, which replaces one text in one source file.
+func overlay(t *testing.T, file, old, broken string) string {
+	t.Helper()
+	original, err := filepath.Abs(filepath.Join("..", "..", file))
+	require.NoError(t, err)
+	source, err := os.ReadFile(original)
+	require.NoError(t, err)
+	require.Equal(t, 1, strings.Count(string(source), old), "%s has changed, so this case must follow", file)
+
+	changed, list := filepath.Join(t.TempDir(), "broken.go"), filepath.Join(t.TempDir(), "overlay.json")
+	require.NoError(t, os.WriteFile(changed, []byte(strings.Replace(string(source), old, broken, 1)), 0o600))
+	text, err := json.Marshal(map[string]any{"Replace": map[string]string{original: changed}})
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(list, text, 0o600))
+	return list
+}
