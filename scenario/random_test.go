@@ -5,19 +5,13 @@ package scenario
 import (
 	"fmt"
 	"strings"
-	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
-// TestRandomIncidents plays random incidents: whatever happens, the invariants
-// hold after every step, and once the faults stop every target shows its
-// intent.
-func TestRandomIncidents(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { play(t, Options{}) })
-}
-
+// play plays a random incident: whatever happens, the invariants hold after
+// every step, and once the faults stop every target shows its intent.
 func play(t *rapid.T, o Options) {
 	g := &generator{t: t, open: map[string]string{}}
 	text := g.incident()
