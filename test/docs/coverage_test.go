@@ -51,7 +51,10 @@ func TestNamedTestsExist(t *testing.T) {
 
 func TestEachGuaranteeNamesATest(t *testing.T) {
 	opening, _, _ := strings.Cut(readFiles(t, root+"docs/reference/guarantees.md"), "\n## ")
-	rows := regexp.MustCompile(`(?m)^\| .*`).FindAllString(opening, -1)
+	require.Regexp(t, testLink, opening)
+	_, further, _ := strings.Cut(readFiles(t, root+"docs/reference/guarantees.md"), "\n## Further guarantees")
+	further, _, _ = strings.Cut(further, "\n## ")
+	rows := regexp.MustCompile(`(?m)^\| .*`).FindAllString(further, -1)
 	require.Greater(t, len(rows), 1)
 	for _, row := range rows[1:] {
 		require.Regexp(t, testLink, row)
