@@ -88,6 +88,9 @@ func (c *goCandidate) elect(ctx context.Context, component string, lead func(con
 	})
 	defer c.world.post(&c.process, func() {
 		t := c.believes[l]
+		if t != nil {
+			c.world.tell("%s lets go of the lock of %s", c.name, l.component)
+		}
 		c.believes[l], c.contends[l] = nil, false
 		l.end(t)
 	})

@@ -18,7 +18,8 @@ import (
 
 // fault is one thing that can go wrong.
 type fault struct {
-	name, text string
+	name string
+	text string // in which REQUEST stands for that of the next step
 
 	// fits reports whether it is tried between two steps. The first is nil if time has just jumped. A fault
 	// is not tried again after a step that it can't depend on, since the outcome would be the same.
@@ -32,7 +33,8 @@ type faultKind func(*world) []fault
 // only keeps the faults that concern one node.
 func only(node string, kind faultKind) faultKind {
 	return func(w *world) []fault {
-		return slices.DeleteFunc(kind(w), func(f fault) bool { return !strings.HasSuffix(f.name, "-"+node) })
+		suffix := "-" + w.node(node).name
+		return slices.DeleteFunc(kind(w), func(f fault) bool { return !strings.HasSuffix(f.name, suffix) })
 	}
 }
 
@@ -40,7 +42,7 @@ func isArrival(_, due *step) bool { return due.kind == arrival }
 
 func lateRequest(d time.Duration) faultKind {
 	return func(w *world) []fault {
-		return []fault{{fmt.Sprint("late-", d), fmt.Sprint("the next request is delayed by ", d), isArrival, func(due *step) {
+		return []fault{{fmt.Sprint("late-", d), fmt.Sprint("REQUEST is delayed by ", d), isArrival, func(due *step) {
 			w.remove(due)
 			w.resend(due, d, "late")
 		}}}
@@ -49,7 +51,7 @@ func lateRequest(d time.Duration) faultKind {
 
 func repeatedRequest(d time.Duration) faultKind {
 	return func(w *world) []fault {
-		return []fault{{fmt.Sprint("repeat-", d), fmt.Sprint("the next request is repeated after ", d), isArrival, func(due *step) {
+		return []fault{{fmt.Sprint("repeat-", d), fmt.Sprint("REQUEST is repeated after ", d), isArrival, func(due *step) {
 			twin := *due.request
 			twin.isAbandoned = func() bool { return true }
 			w.resend(twin.arrival(), d, "again")
@@ -71,7 +73,7 @@ func (w *world) resend(arrival *step, d time.Duration, how string) {
 
 func unansweredRequest(w *world) []fault {
 	isAnswer := func(_, due *step) bool { return due.kind == answer && due.request != nil }
-	return []fault{{"unanswered", "the next answer is lost", isAnswer, func(due *step) {
+	return []fault{{"unanswered", "the answer to REQUEST is lost", isAnswer, func(due *step) {
 		w.remove(due)
 		w.note(due.actor.name, due.text+" lost", 0)
 		w.disturbFor(15 * time.Second) // the longest timeout of a client
@@ -168,7 +170,7 @@ const (
 func takeover(w *world) []fault {
 	fits := func(_, due *step) bool {
 		isWrite := due.kind == appending || due.kind == writing
-		return isWrite && due.actor == &w.active.process && !w.instances[0].isFrozen && !w.instances[1].isFrozen
+		return w.hasStandby && isWrite && due.actor == &w.active.process && !w.instances[0].isFrozen && !w.instances[1].isFrozen
 	}
 	return []fault{{"takeover", fmt.Sprint("the active instance is frozen for ", instanceFrozenFor), fits, func(*step) {
 		frozen, standby := w.instances[0], w.instances[1]

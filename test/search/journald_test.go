@@ -171,7 +171,9 @@ func (l gatedLog) Append(ctx context.Context, events ...journal.Event) (acks []j
 		if w.log.Sequence() == before {
 			return
 		}
-		w.round.hasAppended = true
+		if w.round.hasAppended = true; w.narrative != nil && w.isSearching {
+			w.narrative.amend(fmt.Sprintf(" (record %d)", before+1))
+		}
 		w.judge.noteAppend(events)
 		for _, i := range w.instances {
 			signal(i.appended)

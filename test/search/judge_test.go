@@ -160,6 +160,7 @@ func (j *judge) lack(l *lock) (what string, since time.Time, limit time.Duration
 		if !j.pages(l) && !l.isUnwanted {
 			return "nobody leads " + l.component + ", and no critical alert says so", l.freeSince, yieldWithin
 		}
+	case t.replica.isCutOff: // it does not keep reporting
 	case j.shown[l] != t:
 		return fmt.Sprintf("the target has not shown %s for %s", t, l.component), t.since, j.timeToShow(t)
 	case t.replica.node.isSick.Load():
@@ -175,7 +176,7 @@ func (j *judge) lack(l *lock) (what string, since time.Time, limit time.Duration
 }
 
 func (j *judge) hasReplica(is func(*node) bool) bool {
-	return slices.ContainsFunc(j.nodes, func(n *node) bool { return n.replica != nil && n.replica.isUp() && is(n) })
+	return slices.ContainsFunc(j.nodes, func(n *node) bool { return n.replica != nil && n.replica.isUp() && !n.replica.isCutOff && is(n) })
 }
 
 func (j *judge) pages(l *lock) bool {

@@ -33,7 +33,12 @@ type term struct {
 	firstGrantStored, lastGrantStored int
 }
 
-func (t *term) String() string { return fmt.Sprintf("%s in term %d", t.replica.name, t.number) }
+func (t *term) String() string {
+	if t.lock.route.isManaged {
+		return fmt.Sprintf("%s in epoch %d", t.replica.name, t.number)
+	}
+	return fmt.Sprintf("%s in term %d", t.replica.name, t.number)
+}
 
 // lock is the truth about one component. In a managed election it has no store, and is held by those who work.
 type lock struct {

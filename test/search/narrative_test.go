@@ -12,8 +12,11 @@ type narrative struct {
 }
 
 func (n *narrative) add(at time.Duration, sentence string) {
-	n.round = append(n.round, fmt.Sprintf("%7.3f s  %s.", at.Seconds(), sentence))
+	n.round = append(n.round, fmt.Sprintf("%7.3f s  %s", at.Seconds(), sentence))
 }
+
+// amend adds to the last sentence.
+func (n *narrative) amend(words string) { n.round[len(n.round)-1] += words }
 
 func (n *narrative) endRound(hasChanged bool) {
 	if hasChanged {
@@ -25,7 +28,7 @@ func (n *narrative) endRound(hasChanged bool) {
 func (n *narrative) String() string {
 	var text strings.Builder
 	for i, sentence := range n.told {
-		fmt.Fprintf(&text, "%4d. %s\n", i+1, sentence)
+		fmt.Fprintf(&text, "%4d. %s.\n", i+1, sentence)
 	}
 	return text.String()
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -35,7 +35,7 @@ type outcome struct {
 	isMerged   bool        // with another schedule, so it was not played to its end
 }
 
-var errDiverged = errors.New("the replay took other steps than the schedule that it extends, so this world is not deterministic")
+var errMisfit = errors.New("the schedule does not fit the steps of this world")
 
 // play must run in a bubble of testing/synctest. The narrative may be nil.
 func play(ctx context.Context, s *setting, schedule []deviation, v *visited, n *narrative) (o outcome) {
@@ -64,7 +64,7 @@ func play(ctx context.Context, s *setting, schedule []deviation, v *visited, n *
 			o.isMerged = true
 			return o
 		case isSettled && len(rest) > 0:
-			return outcome{broken: fmt.Errorf("the schedule has ended before decision %d", rest[0].decision)}
+			return outcome{broken: errMisfit}
 		case len(offers) > 0 && w.fingerprint() != last:
 			last = w.fingerprint()
 			if o.isMerged = !v.add(last, schedule); o.isMerged {
@@ -109,14 +109,14 @@ func (w *world) playRound(schedule []deviation) ([]deviation, error) {
 func (w *world) deviate(d deviation, due *step) error {
 	w.isPointless, w.deviatedAt = false, w.decisions
 	switch {
-	case d.history != 0 && d.history != w.history:
-		return errDiverged
+	case d.history != w.history:
+		return errMisfit
 	case d.fault == preemption:
 		w.preempt(due)
 	case !w.faults[d.fault].fits(w.round.last, due):
-		return fmt.Errorf("the fault %s is not possible before %s", w.faults[d.fault].name, due.text)
+		return errMisfit
 	default:
-		w.tell("FAULT: %s", w.faults[d.fault].text)
+		w.tell("FAULT: %s", strings.ReplaceAll(w.faults[d.fault].text, "REQUEST", due.subject()))
 		w.faults[d.fault].inject(due)
 	}
 	w.disturbFor(0)

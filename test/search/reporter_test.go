@@ -2,6 +2,7 @@ package search
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
@@ -86,7 +87,7 @@ func (r *reporter) report() {
 		state.Locks[l.component] = api.Holding{}
 		if t := r.believes[l]; t != nil {
 			state.Locks[l.component] = api.Holding{Session: t.session, Lock: t.revision}
-			q.text, q.claims = q.text+" of "+t.session, append(q.claims, t)
+			q.text, q.claims = fmt.Sprintf("%s of holding %s (term %d)", q.text, l.component, t.number), append(q.claims, t)
 		}
 	}
 
@@ -127,9 +128,10 @@ func (r *reporter) obey(a *api.LocksResult) {
 	for _, l := range r.world.locks {
 		orders, t := a.Locks[l.component], r.believes[l]
 		if orders.Reason != "" {
-			r.world.tell("It says of %s: %s", l.component, orders.Reason)
+			r.world.tell("The answer says about %s: %s", l.component, orders.Reason)
 		}
 		if t != nil && (orders.StepDown || (orders.Doubted && l.holder() != t)) {
+			r.world.tell("%s lets go of the lock of %s", r.name, l.component)
 			r.release(l)
 			pause = 0
 		}

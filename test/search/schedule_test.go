@@ -51,6 +51,14 @@ type step struct {
 	since, preemptedAt int // numbers of decisions
 }
 
+// subject names the step's request, if it has one.
+func (s *step) subject() string {
+	if s.request == nil {
+		return ""
+	}
+	return s.request.text
+}
+
 // deviation is a fault or a preemption, in place of the step that would have been next.
 type deviation struct {
 	decision int32

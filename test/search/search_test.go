@@ -7,12 +7,11 @@
 package search
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -33,14 +32,17 @@ func (d depth) allows(schedule []deviation) bool {
 func TestSearch(t *testing.T) {
 	network.Simulate(noNetwork{}) // which also makes leases count virtual time
 	t.Cleanup(func() { network.Simulate(nil) })
+	if text := os.Getenv("JOURNALD_SCHEDULE"); text != "" {
+		s, schedule, err := parseSchedule(t.Context(), text)
+		require.NoError(t, err, "JOURNALD_SCHEDULE")
+		narrate(t, s, schedule)
+		return
+	}
+	d := depth(testenv.Number(t, "JOURNALD_DEPTH", 1))
 	for _, s := range settings() {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
-			if text, isSet := os.LookupEnv("JOURNALD_SCHEDULE"); isSet {
-				narrate(t, &s, parseSchedule(t, &s, text))
-				return
-			}
-			search(t, &s, depth(testenv.Number(t, "JOURNALD_DEPTH", 1)))
+			search(t, &s, d)
 		})
 	}
 }
@@ -54,16 +56,18 @@ func search(t *testing.T, s *setting, d depth) {
 	if s.isWide {
 		d /= 2
 	}
-	v, names := newVisited(), deviationNames(t, s)
+	v, names := newVisited(), deviationNames(t.Context(), s)
 	played, merged, exceptions, tried := 0, 0, map[exception]int{}, map[string]bool{}
 	for level := [][]deviation{nil}; len(level) > 0; {
 		var longer [][]deviation
 		for _, schedule := range level {
 			o := playOnce(t, s, schedule, v, nil)
-			if played++; o.broken != nil {
-				t.Logf("Schedule %d has failed: %v", played, o.broken)
+			played++
+			require.NotErrorIs(t, o.broken, errMisfit, "a replay of %s has differed, so this world is not deterministic",
+				formatSchedule(s, names, schedule))
+			if o.broken != nil {
 				narrate(t, s, schedule)
-				t.FailNow()
+				require.FailNow(t, "the first failure", "of %d schedules: %v", played, o.broken)
 			}
 			if o.isMerged {
 				merged++
@@ -80,8 +84,13 @@ func search(t *testing.T, s *setting, d depth) {
 		}
 		level = longer
 	}
-	require.ElementsMatch(t, names, slices.Collect(maps.Keys(tried)), "each fault must be possible somewhere in the story")
-	t.Logf("%s: %d schedules, of which %d were merged with others; exceptions: %v", s, played, merged, exceptions)
+	require.Empty(t, slices.DeleteFunc(names, func(name string) bool { return tried[name] }), "these are never possible in the story's acts")
+
+	summary := fmt.Sprintf("%s: %d schedules, of which %d ended early because they led to nothing new", s, played, merged)
+	for _, e := range slices.Sorted(maps.Keys(exceptions)) {
+		summary += fmt.Sprintf("; in %d, %s", exceptions[e], e)
+	}
+	t.Log(summary)
 }
 
 func playOnce(t *testing.T, s *setting, schedule []deviation, v *visited, n *narrative) (o outcome) {
@@ -95,41 +104,12 @@ func narrate(t *testing.T, s *setting, schedule []deviation) {
 	t.Helper()
 	n := &narrative{}
 	o := playOnce(t, s, schedule, newVisited(), n)
-	t.Logf("\n%s", n)
+	if errors.Is(o.broken, errMisfit) {
+		t.Fatalf("%v. If the code has changed, search again without JOURNALD_SCHEDULE.", o.broken)
+	}
+	t.Logf("The schedule in %s:\n%s", s, n)
 	if o.broken != nil {
-		t.Errorf("BROKEN: %v.\nTo repeat it: JOURNALD_SCHEDULE='%s' go test -v -run '^TestSearch$/^%s$/^%s$' ./test/search",
-			o.broken, formatSchedule(t, s, schedule), s.route.name, s.name)
+		t.Errorf("BROKEN: %v.\nTo repeat it: JOURNALD_SCHEDULE='%s' go test -v ./test/search",
+			o.broken, formatSchedule(s, deviationNames(t.Context(), s), schedule))
 	}
-}
-
-// deviationNames begins with the preemption, and goes on with the faults.
-func deviationNames(t *testing.T, s *setting) []string {
-	t.Helper()
-	names := []string{"preempt"}
-	for _, f := range newWorld(t.Context(), s).faults {
-		names = append(names, f.name)
-	}
-	return names
-}
-
-func formatSchedule(t *testing.T, s *setting, schedule []deviation) string {
-	t.Helper()
-	var words []string
-	for _, d := range schedule {
-		words = append(words, fmt.Sprint(d.decision, ":", deviationNames(t, s)[d.fault+1]))
-	}
-	return strings.Join(words, " ")
-}
-
-func parseSchedule(t *testing.T, s *setting, text string) (schedule []deviation) {
-	t.Helper()
-	names := deviationNames(t, s)
-	for word := range strings.FieldsSeq(text) {
-		number, name, _ := strings.Cut(word, ":")
-		decision, err := strconv.ParseInt(number, 10, 32)
-		require.NoError(t, err, "JOURNALD_SCHEDULE has words like 31:preempt")
-		require.Contains(t, names, name, "JOURNALD_SCHEDULE names a fault that this world lacks")
-		schedule = append(schedule, deviation{decision: int32(decision), fault: int32(slices.Index(names, name) - 1)})
-	}
-	return schedule
 }

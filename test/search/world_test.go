@@ -85,7 +85,13 @@ func newWorld(ctx context.Context, s *setting) *world {
 	return w
 }
 
-func (w *world) node(name string) *node { return w.nodes[name[0]-'a'] }
+func (w *world) node(name string) *node {
+	i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.name == name })
+	if i < 0 {
+		panic(w.setting.String() + " names " + name + ", but its beginning must start each replica, and there are only a, b and c")
+	}
+	return w.nodes[i]
+}
 
 func (w *world) lock(component string) *lock {
 	return w.locks[slices.Index(w.components, component)]
