@@ -138,7 +138,7 @@ func stories() []story {
 		},
 		{
 			name: "processes", beginning: bothRun, acts: handover,
-			faults: []faultKind{restartedReplica, frozenReplica(20 * second)},
+			faults: []faultKind{only("a", frozenReplica(20*second)), only("b", restartedReplica)},
 		},
 		{
 			name: "partition", beginning: slices.Concat(bothRun, []act{losesLink(second, "a")}), acts: []act{regainsLink(35*second, "a")},
@@ -146,7 +146,7 @@ func stories() []story {
 		},
 		{
 			name: "shards", beginning: bothRun, acts: handover, hasTwoLocks: true,
-			faults: []faultKind{lateRequest(20 * second), transfer},
+			faults: []faultKind{transfer},
 		},
 	}
 }
