@@ -23,15 +23,17 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 	}
 	g, t := w.group, w.component.Term
 	var data journal.Data
-	if c.deservesItsAddress(w) {
-		data = reconfirmation(t, w.component.Intent.Before)
+	var batch pendingBatch
+	if c.deservesItsAddress(w) { // the writers wait for it, so that the targets don't lose the address meanwhile
+		data, batch.republishesIn = reconfirmation(t, w.component.Intent.Before), g.Name
+		c.republishing[g.Name]++
 	} else if reason := c.whyRevoke(w); reason != "" {
 		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason}
 	} else {
 		return
 	}
 	w.hasSettledTerm = true
-	c.queueBatch(pendingBatch{}, []journal.Event{{
+	c.queueBatch(batch, []journal.Event{{
 		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
 		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
 	}})

@@ -169,6 +169,32 @@ func TestConfirmIsPushed(t *testing.T) {
 	})
 }
 
+// rule Republish
+func TestOvertakenForgetNeverReachesTheTarget(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l, m := openLog(t), newTarget()
+		m.Gate = func(ctx context.Context, write func(context.Context) error) error {
+			err := write(ctx)
+			if m.Show().Entries["rest"] == nil {
+				t.Error("the address of a working leader was removed")
+			}
+			return err
+		}
+		p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
+		order := event("forget", "rest", &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"})
+		order.Source = "operator/alice"
+		virtual.Advance(time.Second)
+		lead(t, l, "rest", "S1", "http://a")
+		m.await(t, "rest", "http://a")
+
+		acks, err := l.Append(t.Context(), order)
+		require.NoError(t, err)
+		virtual.Advance(time.Second)
+		require.Greater(t, m.Show().Sequence, acks[0].Sequence)
+		p.end(t)
+	})
+}
+
 func TestTapRunsBeforeReaders(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		l := openLog(t)
