@@ -101,7 +101,7 @@ func newLockStory(t *testing.T) *lockStory {
 	for _, name := range []string{"a", "b", "c"} {
 		rules = append(rules, access.Rule{Role: "candidate", To: []string{"token:" + name}, Groups: []string{"shop"}, Components: []string{"mailer"}})
 	}
-	control, tokens := newControl(t, rules...)
+	control, tokens := newControl(t, append(rules, access.Rule{Role: "observer", To: []string{"token:prometheus"}})...)
 	s, defaults := &lockStory{tokens: tokens, lag: make(gate, 1)}, policy.Default()
 	defaults.Health.StaleAfter = policy.Duration(lockStaleAfter)
 	s.harness = start(t, options{

@@ -257,7 +257,7 @@ func collectEpochs(s *scrape, send sendSampleFunc) {
 
 func collectLeaderless(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
-		total := c.stats.leaderlessAt(c.Component, s.knownUntil)
+		total := c.stats.leaderlessAt(c.Component, s.knownUntil, s.view.Rules())
 		send(total.Seconds(), c.group, c.Name)
 	}
 }

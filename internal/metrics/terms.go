@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
@@ -120,9 +121,10 @@ func endLabel(e tracker.Ending) string {
 }
 
 // leaderlessAt returns the component's time without a leader until now.
-func (s *componentStats) leaderlessAt(c *view.Component, now time.Time) time.Duration {
+func (s *componentStats) leaderlessAt(c *view.Component, now time.Time, rules int) time.Duration {
 	periods := s.track.All(tracker.Nanos(now), tracker.Present{})
-	if c.Vacancy().End == journal.EndFinished { // that counts once a successor comes
+	// Under older rules the time after a finished holder counts only once a successor comes. Rule Wanted knows that at once.
+	if c.Vacancy().End == journal.EndFinished && !feature.WantedLeaders.In(rules) {
 		periods = slices.DeleteFunc(periods, func(p tracker.Period) bool { return p.IsOpen })
 	}
 	// A late record may shorten a gap, but a counter must never decrease.
