@@ -59,6 +59,8 @@ type ComponentReport struct {
 	Unclear   int `json:"unclear"`
 	// FailedRuns counts those of the failovers that were runs of a job.
 	FailedRuns int `json:"failedRuns,omitzero"`
+	// NeverStarted is set for a job that has had ticks, and no run so far.
+	NeverStarted bool `json:"neverStarted,omitzero"`
 
 	Causes []CauseCount `json:"causes"` // the most frequent first
 

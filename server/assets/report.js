@@ -22,6 +22,7 @@ import { sentence } from "./words.js";
  * @property {number} unmeasured
  * @property {number} failovers
  * @property {number} [failedRuns]
+ * @property {boolean} [neverStarted]
  * @property {number} handovers
  * @property {number} unclear
  * @property {{cause: string, count: number}[]} causes
@@ -115,6 +116,12 @@ const causesText = (c) => c.causes.map(({ cause, count }) => `${cause} (${count}
 /** @param {Figures} c */
 const failoversText = (c) => (c.failedRuns ? `${c.failovers} (failed runs: ${c.failedRuns})` : c.failovers);
 
+/** @param {Figures} c */
+function availabilityText(c) {
+  if (c.availability === undefined) return c.neverStarted ? "never started" : "not known";
+  return c.availability.toFixed(3) + (c.unmeasured ? " % or less" : " %");
+}
+
 /** @param {number} seconds */
 const lengthText = (seconds) => (seconds ? duration(Math.max(seconds * 1000, 1)) : "none");
 
@@ -128,7 +135,7 @@ function row(c, { from, to }) {
   const middle = since && formatTime(Date.parse(since) + c.longestOutageSeconds * 500);
   return [`${group}/${component}`,
     h("a", { href: link({ group, component, from, to }) }, name(`${group}/${component}`)),
-    c.availability === undefined ? "not known" : c.availability.toFixed(3) + " %",
+    availabilityText(c),
     c.unmeasured ? (c.downtimeSeconds ? lengthText(c.downtimeSeconds) + " or more" : "not known") : lengthText(c.downtimeSeconds),
     since ? h("a", { href: link({ group, component, at: middle }), title: "since " + timeText(since) }, lengthText(c.longestOutageSeconds)) : "none",
     lengthText(c.unobservedSeconds), lengthText(c.unhealthySeconds), failoversText(c), c.handovers, c.unclear, name(causesText(c) || "–")];

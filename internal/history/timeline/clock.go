@@ -17,6 +17,7 @@ func (x *Index) redate(step *view.ClockStep) {
 	for _, l := range x.lanes {
 		l.track.Redate(step)
 		l.redateTerms(step, correct)
+		correct(&l.born)
 		correct(&l.firstGrant)
 		l.marks = slices.Clone(l.marks) // readers hold no lock
 		for i := range l.marks {

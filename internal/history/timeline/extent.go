@@ -93,9 +93,7 @@ func (x *Index) Prepend(older *Index) {
 //	l               |-- B -------|-- C --
 //	                       ^ boundary
 func (l *lane) prepend(older *lane, boundary uint64) {
-	if older.firstGrant.isSet() {
-		l.firstGrant = older.firstGrant
-	}
+	l.born, l.firstGrant = cmp.Or(older.born, l.born), cmp.Or(older.firstGrant, l.firstGrant)
 
 	// A term that was open where the two histories meet is in both. Keep the
 	// newer copy, which has the term's end. If the leader had already confirmed

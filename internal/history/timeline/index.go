@@ -56,6 +56,10 @@ type componentKey struct{ group, component string }
 
 // lane has the entries of a component or a group, the oldest first.
 type lane struct {
+	// born is the first record about a component, or the start of the index.
+	born  journalPoint
+	isJob bool // whose election has not ended
+
 	// firstGrant is the beginning of the first term. If that lies before the
 	// index, it is the start of the index.
 	firstGrant journalPoint
@@ -138,6 +142,7 @@ func New(v *view.View, limit int) *Index {
 		for _, c := range g.Components {
 			l := x.lane(g.Name, c.Name)
 			l.track.Resume(v, g, c)
+			l.born, l.isJob = at, c.IsJob() && !c.HasEnded()
 			if c.Epoch != 0 {
 				l.firstGrant = at
 			}

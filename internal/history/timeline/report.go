@@ -20,8 +20,8 @@ const maxCauses = 20
 // including to. If the index does not reach back that far, the report is for a
 // shorter range, and says so.
 //
-// Only the names of the components need to be set. One that had neither a term nor
-// a need for one in the range is left out. present is by group and component, and may be nil.
+// Only the names of the components need to be set. One that had neither a term nor a need for one in the range is
+// left out, unless it is a job that has never started. present is by group and component, and may be nil.
 func (x *Index) Report(components []api.ComponentReport, from, to time.Time, present map[[2]string]tracker.Present) *api.Report {
 	for {
 		extent := x.Extent()
@@ -63,15 +63,23 @@ func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present
 	if g := x.lanes[componentKey{out.Group, ""}]; g != nil {
 		group = &g.track
 	}
-	window := l.track.Window(r, group, present)
 	periods := l.track.All(math.MaxInt64, present)
+	born := l.born.unixNanos
+	if len(periods) > 0 { // a first record may tell of the past
+		born = min(born, periods[0].Since)
+	}
+	if born > r.Until {
+		return false
+	}
+	window := l.track.Window(tracker.Interval{Since: max(r.Since, born), Until: r.Until}, group, present)
 	f := window.Sum(periods)
 	out.Unhealthy = l.track.UnhealthyIn(&window, periods).Seconds()
 	out.Availability = api.Availability(f.Led, f.Downtime)
 	out.Led, out.Downtime, out.Unobserved = f.Led.Seconds(), f.Downtime.Seconds(), f.Unknown.Seconds()
 	out.Outages, out.LongestOutage, out.LongestOutageSince = f.Outages, f.Longest.Length().Seconds(), tracker.Time(f.Longest.Since)
 	l.countCauses(out, r)
-	return f != tracker.Figures{} || len(out.Causes) > 0
+	out.NeverStarted = l.isJob && !l.firstGrant.isSet()
+	return f != tracker.Figures{} || len(out.Causes) > 0 || out.NeverStarted
 }
 
 // maxIncidents is the number of incidents that a report names for a component.

@@ -277,3 +277,38 @@ func TestReportHasACauseThatWasFoundLate(t *testing.T) {
 	require.Equal(t, []api.CauseCount{{Cause: words.NodeNotReady, Kind: words.Failover, Count: 1}}, got.Causes)
 	require.Equal(t, []string{words.NodeNotReady}, got.Incidents)
 }
+
+func TestReportCountsNoTimeBeforeAComponentExisted(t *testing.T) {
+	s := newStory(view.Rules)
+	s.add(10, observer, "", &journal.Watch{Target: "k", Gap: true, Since: second(10)})
+	s.add(60, observer, "", &journal.Watch{Target: "k", Gap: true, Since: second(10), Until: second(60)})
+	s.lead(100, observer, "a")
+	s.add(130, observer, "", &journal.Watch{Target: "k", Gap: true, Since: second(120), Until: second(130)})
+
+	for _, partSize := range []int{noLimit, 1, 2} {
+		x, names := indexOf(s.records, partSize, noLimit)
+		c := x.Report(names, second(0), second(200), nil).Components[0]
+		require.Equal(t, []float64{90, 10}, []float64{c.Led, c.Unobserved})
+		require.Empty(t, x.Report(names, second(0), second(90), nil).Components)
+	}
+}
+
+func TestReportListsAJobThatNeverStarted(t *testing.T) {
+	s, managed := newStory(view.Rules), policy.Default()
+	managed.Election = policy.Managed
+	s.add(1, "operator/o", "", &journal.Policy{Policy: managed})
+	s.add(10, service, "", &journal.Join{Candidate: "x", Incarnation: "1", Components: []string{"c"}, Job: true})
+	s.add(10, service, "", &journal.Leave{Candidate: "x", Incarnation: "1", Reason: "failed: its command was not started"})
+
+	for _, partSize := range []int{noLimit, 1, 2} {
+		x, names := indexOf(s.records, partSize, noLimit)
+		listed := x.Report(names, second(20), second(30), nil).Components
+		require.Len(t, listed, 1)
+		require.True(t, listed[0].NeverStarted)
+		require.Empty(t, x.Report(names, second(0), second(9), nil).Components)
+	}
+
+	s.add(40, "operator/o", "c", &journal.Withdraw{Ends: true, Actor: "o", Reason: "retired"})
+	x, names := indexOf(s.records, noLimit, noLimit)
+	require.Empty(t, x.Report(names, second(20), second(50), nil).Components)
+}

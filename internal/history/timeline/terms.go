@@ -69,6 +69,7 @@ func (x *Index) followAll(s *tracker.Step) {
 // follow stores what the tracker makes of a step.
 func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
 	x.entryCount -= l.entries()
+	l.born, l.isJob = cmp.Or(l.born, x.end), c.IsJob() && !c.HasEnded()
 	change := l.track.Update(s, c)
 	if change.Ended != nil {
 		l.openTerm().update(change.Ended, c)

@@ -136,6 +136,8 @@ func (p *reportCommand) printFailedRuns(r *api.Report) {
 	for i := range r.Components {
 		if c := &r.Components[i]; c.FailedRuns > 0 {
 			fmt.Fprintf(p.Err, "The job %s had %s.\n", cli.Printable(reportedName(c)), cli.Plural(c.FailedRuns, "failed run"))
+		} else if c.NeverStarted {
+			fmt.Fprintf(p.Err, "The job %s has never started.\n", cli.Printable(reportedName(c)))
 		}
 	}
 }
@@ -177,7 +179,7 @@ func reportColumns() []cli.Column[api.ComponentReport] {
 	type figures = api.ComponentReport
 	return []cli.Column[figures]{
 		{Header: "COMPONENT", Cell: reportedName},
-		{Header: "AVAILABILITY", Cell: func(c *figures) string { return formatPercent(c.Availability) }},
+		{Header: "AVAILABILITY", Cell: func(c *figures) string { return formatAvailability(c.Availability, c.Unmeasured) }},
 		{Header: "DOWNTIME", Cell: func(c *figures) string {
 			if c.Unmeasured > 0 {
 				return formatSeconds(c.Downtime) + "+"
@@ -201,9 +203,13 @@ func reportColumns() []cli.Column[api.ComponentReport] {
 	}
 }
 
-func formatPercent(percent *float64) string {
-	if percent == nil {
+// formatAvailability marks the figure as an upper bound if some leaders have stopped at an unknown time.
+func formatAvailability(percent *float64, unmeasured int) string {
+	switch {
+	case percent == nil:
 		return "-"
+	case unmeasured > 0:
+		return fmt.Sprintf("≤%.3f%%", *percent)
 	}
 	return fmt.Sprintf("%.3f%%", *percent)
 }

@@ -214,7 +214,7 @@ func (t *timelinePrinter) printTotals(s *replay.Summary) error {
 
 // availability returns the share of the known time in which somebody led.
 func availability(c *replay.Totals) string {
-	return formatPercent(api.Availability(time.Duration(c.Led), time.Duration(c.Leaderless)))
+	return formatAvailability(api.Availability(time.Duration(c.Led), time.Duration(c.Leaderless)), c.Unmeasured)
 }
 
 func totalsName(c *replay.Totals) string { return strings.Trim(c.Group+"/"+c.Component, "/") }
