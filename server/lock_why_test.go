@@ -75,3 +75,25 @@ func TestForkedLockHolderIsWarned(t *testing.T) {
 		require.Empty(t, child.ask().Warning)
 	})
 }
+
+func TestWhyHasTheErrorOfAHolderThatLostItsLock(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newLockStory(t)
+		s.a.letsGo().Unhealthy = "connection refused\r\n"
+		s.a.ask()
+		require.Regexp(t, `a lost its lease at \S+: it was unhealthy \(connection refused\)\.`, s.why(""))
+	})
+}
+
+func TestDowntimeIsCountedWhileAStandbyWaitsForAFinishedHoldersLock(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newLockStory(t)
+		s.b.ask()
+		s.a.letsGo().Reason = "finished"
+		s.a.ask()
+		reportFor(time.Minute, s.b)
+		s.shows("nobody NoLeader")
+		metrics := s.do("GET", "/metrics", "", "", "Authorization", "Bearer "+s.tokens["prometheus"]).body
+		require.Regexp(t, `journald_leaderless_seconds_total\{component="mailer",group="shop"\} (59|6\d)`, metrics)
+	})
+}

@@ -67,6 +67,30 @@ func TestWebhookGetsASignedFailover(t *testing.T) {
 	})
 }
 
+func TestLowerBoundOfADowntimeIsLeftOut(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		hook := newReceiver(t, "hook", config.Webhook)
+		i := start(t, settings(t, hook))
+		i.elect("demo", "web-1")
+		hook.accepted(1)
+		i.publish(event("demo", "web", grant("web-2"))) // web-1 has died at some time before
+		virtual.Advance(17 * time.Millisecond)
+		i.publish(event("demo", "web", confirm("web-2")))
+
+		require.Contains(t, i.get("/v1/groups/demo/components/web/why"), `"downtimeSeconds":0.017,"downtimeAtLeast":true`)
+		hook.accepted(2)
+		virtual.Advance(time.Minute)
+		for _, n := range hook.accepted(2) {
+			if n.Leader == "web-2" {
+				require.Zero(t, n.Downtime)
+				require.Regexp(t, `How long nobody led is not known\.$`, n.Text)
+				return
+			}
+		}
+		require.Fail(t, "web-2 was not announced")
+	})
+}
+
 func TestSameLeaderIsNoNews(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		hook := newReceiver(t, "hook", config.Webhook)

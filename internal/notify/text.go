@@ -62,6 +62,10 @@ func (n *notification) headline() string {
 
 // explain takes those parts of an answer that concern the notification, and that its headline lacks.
 func (n *notification) explain(a *why.Answer) {
+	// The true figure may follow seconds later, but no notification would correct this one. A bound of 17 ms hides the death of a host.
+	if i := slices.IndexFunc(a.Points, func(p why.Point) bool { return p.About == "downtime" }); a.DowntimeAtLeast {
+		a.Downtime, a.Points[i].Says = 0, "How long nobody led is not known."
+	}
 	if n.Leader != "" || (n.Alert == noLeader && n.Kind == kindAlert) {
 		n.Previous, n.Cause, n.Downtime, n.Delays = a.Previous, a.Cause, a.Downtime, a.Delays
 	}

@@ -157,6 +157,18 @@ func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays
 	return delays
 }
 
+// WasStoppedByOutage reports whether a managed leader has lost its lease while no instance of journald was active.
+func (r *Reader) WasStoppedByOutage(t *Term) bool {
+	revoke := journal.RevokeOf(r.Find(t.EndedBy).Event.Data)
+	if revoke == nil || revoke.Decision == nil || t.Ending.Cause().Name != "lost" {
+		return false
+	}
+	back := r.Find(revoke.Decision.Projector)
+	takeover, ok := back.Event.Data.(*journal.Takeover)
+	latest := back.Time.Add(time.Second) // a report that is less late counts at its arrival, by rule ReportedTime
+	return ok && !takeover.LastActive.IsZero() && !t.Until.Before(takeover.LastActive) && !t.Until.After(latest)
+}
+
 // lockDelayEnd returns zero unless the present leader's election has waited for rule LockDelay.
 func (r *Reader) lockDelayEnd(last *Outline) time.Time {
 	delay := time.Duration(r.Group.Policy.Lease.LockDelay)

@@ -29,6 +29,8 @@ type Answer struct {
 	// seconds nobody led before the present one, if that is known.
 	Cause    *words.Cause `json:"cause,omitzero"`
 	Downtime float64      `json:"downtimeSeconds,omitzero"`
+	// DowntimeAtLeast is set if that is only a lower bound, because the last leader has stopped at an unknown time.
+	DowntimeAtLeast bool `json:"downtimeAtLeast,omitzero"`
 	// Previous is that last leader. Delays names what has made the downtime long: pause,
 	// lock-delay, no-standby, slow-start or journald-unavailable.
 	Previous string   `json:"previous,omitzero"`

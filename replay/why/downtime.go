@@ -36,6 +36,7 @@ func (b *answerBuilder) addPastDowntime(length time.Duration) {
 	switch ending := b.downtime.After; {
 	case ending.End == journal.EndUnmeasured, ending.IsUnmeasured:
 		b.addPoint("downtime", nil, "Nobody led for at least %s.", words.Duration(length))
+		b.DowntimeAtLeast = true
 	case ending.IsBounded && ending.Found == "" && ending.Cause().Name != "failed":
 		b.addPoint("downtime", nil, "Nobody led for %s, counted from its last renewal.", words.Duration(length))
 	default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/nearest"
@@ -360,9 +361,9 @@ func (b *answerBuilder) addLockDelay() {
 	}
 }
 
-// addAlerts adds the active alerts of the component and its group.
+// addAlerts adds the active alerts of the component, and those of its group that concern it.
 func (b *answerBuilder) addAlerts() {
-	for _, a := range slices.Concat(b.component.Alerts, b.group.Alerts) {
+	for _, a := range slices.Concat(b.component.Alerts, slices.DeleteFunc(slices.Clone(b.group.Alerts), b.isAboutOthers)) {
 		cited := []citation{{a.Sequence, "it raised the alert"}}
 		raised, _ := b.inquiry.getOrRequest(a.Sequence)
 		for _, cause := range causesOf(raised.event.Data) {
@@ -374,6 +375,21 @@ func (b *answerBuilder) addAlerts() {
 		b.addPoint("alert", cited, "The alert %s has been firing since %s: %s.",
 			a.Name, words.Time(a.Since), a.Reason)
 	}
+}
+
+// isAboutOthers reports whether an alert of the group is known to concern only other components.
+func (b *answerBuilder) isAboutOthers(a view.Alert) bool {
+	switch a.Name {
+	case "NotObserved", "LeaderUnknown":
+		return !b.component.FromObserver() && !b.group.IsOnlyObserved(b.component)
+	case "StandbyUnfit", "CandidateFailing":
+		// The subject lists candidates. Under older rules it is empty, and the end of a long list names nobody.
+		return !slices.ContainsFunc(strings.Split(a.Subject, ", "), func(name string) bool {
+			k := b.group.Candidates[name]
+			return k == nil || k.Components == nil || slices.Contains(k.Components, b.component.Name)
+		})
+	}
+	return false
 }
 
 // addTargets adds the targets that don't show the right leader info.

@@ -121,6 +121,9 @@ func (b *answerBuilder) isObserved() bool {
 func (b *answerBuilder) addEnding(topic string, o *tracker.Outline) {
 	term := o.Term(b.tracker.Find)
 	ending := term.Ending
+	if !b.wasDelayedBy(tracker.Unavailable) && b.tracker.WasStoppedByOutage(&term) { // otherwise the delay names it
+		ending.FoundReason = "journald itself was unavailable"
+	}
 	b.Previous, b.Cause = term.Candidate, new(ending.Cause())
 
 	did, why := ending.Phrases()

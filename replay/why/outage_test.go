@@ -104,6 +104,38 @@ func TestOutageIsNamedIfTheReleaseOvertakesTheTakeover(t *testing.T) {
 		"Nobody led for 17 s. journald itself was unavailable until 00:00:30 UTC.", explainFor(t, s.records, "c", "").Summary())
 }
 
+func TestOutageThatCausesOnlyAShortDowntime(t *testing.T) {
+	for lastActive, cause := range map[int]string{3: ": journald itself was unavailable", 14: ". The cause is not known"} {
+		s := newOutageStory(t)
+		since := time.Date(2026, 1, 1, 0, 0, lastActive, 0, time.UTC)
+		s.add(14, 14, journaldSource, "_", &journal.Takeover{Instance: "p", Rules: view.Rules, LastActive: since})
+		s.loseLease(12, 14, "0")
+		s.records[len(s.records)-1].Event.Time = since.Truncate(time.Minute).Add(12500 * time.Millisecond) // too short to have delays
+		s.grantAgain(14, "0", "1")
+		s.confirm(14, "1")
+
+		require.Equal(t, "a has led since 00:00:14 UTC. a lost its lease at 00:00:12 UTC"+cause+". Nobody led for 1.5 s.",
+			explainFor(t, s.records, "c", "").Summary())
+	}
+}
+
+func TestAlertsAboutOtherComponentsAreLeftOut(t *testing.T) {
+	s := newOutageStory(t)
+	s.add(1, 1, "candidate/b", "g", &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"d"}})
+	for name, subject := range map[string]string{"StandbyUnfit": "b", "CandidateFailing": "a, b", "NotObserved": ""} {
+		s.add(2, 2, journaldSource, "g", &journal.Alert{Name: name, Subject: subject, Reason: "some reason", Decision: *s.decision()})
+	}
+	for component, names := range map[string][]string{"c": {"CandidateFailing"}, "d": {"CandidateFailing", "StandbyUnfit"}} {
+		var listed []string
+		for _, p := range explainFor(t, s.records, component, "").Points {
+			if p.About == "alert" {
+				listed = append(listed, strings.Fields(p.Says)[2])
+			}
+		}
+		require.ElementsMatch(t, names, listed, component)
+	}
+}
+
 // A freeze that ends without a takeover leaves no record, and is no fault of a standby.
 func TestShortFreezeBlamesNoStandby(t *testing.T) {
 	s := newOutageStory(t)

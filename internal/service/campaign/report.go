@@ -135,7 +135,7 @@ func (r *report) answer() api.LockResult {
 func (r *report) parse() (err error) {
 	r.last, err = r.parseCursor()
 	r.next = cursor{turn: r.last.nextTurn(), reported: reported{heldAt: r.last.heldAt, repeatsAt: r.last.repeatsAt}}
-	return errors.Join(err, r.checkHolding(), checkReason(r.facts().whyLetGo()))
+	return errors.Join(err, r.checkHolding(), checkReason(r.facts().statedReason()))
 }
 
 // begin reads a view that has all of the caller's records, and the heartbeats of its rivals.

@@ -79,7 +79,17 @@ func (f *lockFacts) needsCurrentView() bool {
 	return data != nil && done == stepGrant && (!f.winsByRevision() || f.mayFall)
 }
 
+// whyLetGo adds a reported error to a loss, since it is the only hint at the cause.
 func (f *lockFacts) whyLetGo() string {
+	const maxAccount = 1 << 10 // it is searched for secrets once for each of up to a thousand locks
+	reason := f.statedReason()
+	if reason == "lost" && f.Unhealthy != "" {
+		return eventtext.Fit("lost: it was unhealthy (" + asReason(eventtext.Shorten(f.Unhealthy, maxAccount)) + ")")
+	}
+	return reason
+}
+
+func (f *lockFacts) statedReason() string {
 	switch {
 	case f.Reason != "":
 		return eventtext.Fit(f.Reason)
