@@ -54,7 +54,7 @@ func (w *withdrawal) wasOvertaken() bool {
 	if meant := journal.SessionOf(w.data); meant != "" {
 		return meant != w.component.Term.Session
 	}
-	return w.component.Term.Since.After(w.sentAt)
+	return !w.component.Term.Since.Before(w.sentAt)
 }
 
 // whyRevoke returns the reason for which the open term ends with its election, or "".

@@ -183,9 +183,11 @@ func TestOvertakenForgetNeverReachesTheTarget(t *testing.T) {
 		p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
 		order := event("forget", "rest", &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"})
 		order.Source = "operator/alice"
-		virtual.Advance(time.Second)
-		lead(t, l, "rest", "S1", "http://a")
+		p.waitActive(t)
+		sequence := lead(t, l, "rest", "S1", "http://a")
 		m.await(t, "rest", "http://a")
+		require.NoError(t, p.Wait(t.Context(), sequence))
+		p.Read(func(v *view.View) { order.Time = v.Component("g", "rest").Term.Since }) // at the latest
 
 		acks, err := l.Append(t.Context(), order)
 		require.NoError(t, err)
