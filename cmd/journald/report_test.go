@@ -107,3 +107,14 @@ func TestReportsStateTheirRange(t *testing.T) {
 	require.Contains(t, empty.err, "The range is empty")
 	require.NotContains(t, empty.err, "No election")
 }
+
+func TestReportMarksAnUpperBound(t *testing.T) {
+	t.Parallel()
+	s := serve(t, "--data", t.TempDir())
+	for _, name := range []string{"a", "b"} { // nobody knows when a has stopped
+		s.must("publish", "grant", "shop/web", "candidate="+name, "session="+name)
+		s.must("publish", "confirm", "shop/web", "candidate="+name, "session="+name, "address=x")
+	}
+	require.Regexp(t, `shop/web +≤[\d.]+% +\S+s\+ `, s.must("report"))
+	require.Regexp(t, `shop/web .* ≤[\d.]+%\n`, s.must("replay", "--summary"))
+}
