@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// exception is a case that docs/reference/guarantees.md takes out of a promise. Each is as narrow here as it is there.
+// exception is a case that docs/reference/guarantees.md takes out of a promise.
 type exception string
 
 const (

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Most preemptions only swap steps that have nothing to do with each other. Such
-// a schedule is abandoned at the end of its round, if a schedule without more deviations has had the same past.
+// Most preemptions only swap steps that have nothing to do with each other. So a schedule ends with its
+// round if another one has had the same past, with no more faults and no more preemptions.
 // The past is what each part of the world has seen, in its own order: each instance's records and verdicts, each
 // heartbeat key, each replica's answers, each lock, and the target. Differences of milliseconds don't count.
 
