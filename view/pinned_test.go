@@ -164,6 +164,72 @@ var themes = map[string]theme{
 		"watch target=l gap=true <use=excluded|obstacle=stuck>",
 		"watch gap=true since=@-10s; wait 2m; decide; <watch gap=true since=@-130s until=@0s|>",
 	}},
+	"lapses": {"policy managed; join a knows=RULES; decide; confirm", []string{
+		"<overdue|expired> <a|a|b>; <decide|>; wait <10s|20s|40s>; decide; <alive a; decide|>",
+		"wait 10s; overdue a; wait -10s; wait <1s|1m>; decide; alive a",
+		"<release released|release lost|release failed|leave a|revoke shutdown>; <|join a knows=RULES>; <wait 1m|>; <listen|>; decide; <confirm|>",
+		"alive a; alive b; join <a|a|b> knows=RULES incarnation=<i1|i1|i1|i2>; <decide|>; <confirm|>",
+		"alert NoLeader renewed=@-20s",
+		"<pause until=@1m|leave b|listen|policy managed optional=*>",
+		"confirm; silent a; wait 2m; decide; alive a",
+		"health a fail; confirm; transfer force=true; yield b balances=true",
+	}},
+	"holds": {"policy health.failureThreshold=<1|2> <|optional=*> <|health.silentLeader=yield>; join a knows=RULES heartbeats=true; grant a S0; confirm", []string{
+		"health a fail; health a fail; decide; wait 1m; decide; <silent a; wait 2m; decide|join a knows=RULES incarnation=i2|>",
+		"join b knows=RULES heartbeats=true; alive b; <health b fail|>; health b pass; <wait 2m|>; decide",
+		"<silent a|silent b|silent a; silent b>; wait 2m; decide; <listen|leave a|>; <alive a; alive b|>; decide",
+		"exclude a until=@5m; revoke lost; wait <1s|1m>; decide; grant a SESSION; confirm; decide",
+		"<pause until=@10s|>; health a fail; grant a SESSION; confirm; decide",
+		"grant a SESSION; confirm; grant a SESSION in=job; health b pass; transfer b in=job; decide",
+		"<leave b|alive a; join a knows=RULES heartbeats=true|withdraw ends=true by=operator/alice|withdraw ends=true>",
+		"watch by=projector/p target=heartbeats gap=true sequence=$epoch reason=silent since=@-90s <|until=@0s>",
+		"grant d SESSION; confirm; wait 20s; grant d SESSION; wait 20s; grant d SESSION; silent d; wait 2m; decide",
+	}},
+	"visits": {"join a knows=RULES heartbeats=true; join b knows=RULES heartbeats=true; grant a S0; confirm", []string{
+		"revoke finished; <leave a; leave b|leave b|>; <wait 1m; decide|>; join <a|b> knows=RULES heartbeats=true; <leave a; leave b|leave b failed|>",
+		"join a knows=RULES heartbeats=true; join b knows=RULES heartbeats=true; grant a SESSION follows=*; confirm",
+		"revoke lost; grant a SESSION; confirm; wait 12s; revoke lost; grant b SESSION-2; confirm; wait 12s; revoke lost; grant a SESSION-3; confirm; " +
+			"wait 12s; revoke lost; grant b SESSION-4; confirm; wait 12s; revoke lost; grant a SESSION-5; confirm; decide",
+		"grant a SESSION; grant b SESSION-2; <listen|>; decide; alert TwoHolders; decide",
+		"watch entry.candidate=<a|c> entry.session=SESSION; wait <1s|2m>; decide; <takeover RULES; listen; decide|>",
+		"watch entry=null vacant=lapsed; <leave a; join a knows=RULES|join a knows=RULES incarnation=i2; leave a incarnation=i2|>; <revoke expired late=20s" + byObserver + "|>",
+		"policy approvals.orders=[\"transfer\"]; transfer b force=true; wait 2h; decide; policy",
+	}},
+	"drifts": {`policy <authority=journal targets=[{"name":"cm","kind":"zk"}]|authority=backend onErase=alert targets=[{"name":"cm","kind":"k8s/configmap","guarded":true}]>; grant a S0; confirm`, []string{
+		"grant WHO SESSION; confirm; <push cm ok|push cm superseded error=test|push cm failed error=test permanent=true|>",
+		"watch target=cm revision=$sequence <|sequence=$intent|sequence=9999> <|owner=other> <|by=candidate/k> <|holder=$holder> " +
+			"entry.session=$session entry.address=http://$holder",
+		"watch target=cm revision=$sequence <|sequence=3|sequence=$epoch|sequence=9999> <|holder=WHO> entry.session=other entry.address=x",
+		"confirm address=x; confirm address=y; watch target=cm revision=$sequence sequence=$epoch entry.session=other entry.address=z",
+		"watch target=cm revision=9999 entry=null holder=$holder; watch target=cm revision=9999 entry=null",
+		"watch target=cm entry=null revision=$sequence <|holder=$holder|gap=true>; wait 2m; decide",
+		"<withdraw|revoke>; <push cm ok|>",
+	}},
+}
+
+const (
+	isShown    = `policy targets=[{"name":"cm","kind":"zk"}]; grant a S1; confirm; `
+	seesLeader = "watch target=cm revision=$sequence entry.session=$session entry.address=http://a "
+	seesOther  = "watch target=cm revision=$sequence entry.session=other entry.address=x "
+	bothReport = "policy; join a; join b; health a pass; health b pass; grant a S1; confirm; "
+)
+
+// corners are journals without further steps, for the switches that chance rarely reaches.
+var corners = map[string]string{
+	"late-leave": "join a; grant a S1; confirm; wait 1m; join a incarnation=i2; wait 10s; leave a incarnation=i2; wait 10s; " +
+		"revoke expired lease.renewed=@-40s" + byObserver,
+	"rejoin":        "policy managed; join a; decide; confirm; join a incarnation=i2; leave a incarnation=i2; wait 1s; join a incarnation=i3",
+	"late-grant":    "join a; leave a; grant a S1; wait 1m; revoke; grant b S2 late=20s" + byObserver,
+	"future-lapse":  "policy managed; join a; decide; overdue a; wait 40s; decide; wait 1h; overdue a; wait -1h; decide",
+	"writer":        isShown + seesLeader + "writer=other",
+	"higher-fence":  isShown + "push cm ok; " + seesLeader + "sequence=9999",
+	"refused-write": isShown + "push cm ok; " + seesOther + "; push cm failed error=test permanent=true attempt=2; " + seesLeader + "sequence=$intent",
+	"never-written": isShown + "push cm superseded error=test; " + seesOther,
+	"older-fence":   isShown + "push cm ok; confirm address=y; confirm address=z; " + seesOther + "sequence=6",
+	"foreign-entry": isShown + "withdraw; push cm ok; " + seesOther,
+	"kept-silent":   bothReport + "health b fail; health a fail; decide; health b pass; silent a; wait 2m; decide",
+	"ended-silent":  bothReport + "withdraw ends=true; silent a; silent b; wait 2m; decide",
+	"one-returns":   bothReport + "silent a; silent b; wait 2m; decide; alive a; decide",
 }
 
 // dice uses only the numbers of PCG, which are the same in each version of Go.
@@ -190,6 +256,9 @@ func hashGeneratedJournal(t *testing.T, name string) string {
 	_, err := fmt.Sscanf(name, "rules %d to %d, %s %d", &first, &last, &themeName, &seed)
 	require.NoError(t, err)
 	theme, d, digest := themes[themeName], dice{rand.NewPCG(seed, 100*first+last)}, sha256.New()
+	if lines, isCorner := corners[themeName]; isCorner {
+		theme.start, theme.steps = lines, []string{""}
+	}
 	j := script.New(epoch, func(_ *journal.Record, result view.Result) { fmt.Fprintln(digest, result.Verdict) })
 	j.Edit = dropWording
 

@@ -5,6 +5,7 @@
 //	again 3                                              that record is delivered once more
 //	wait 15s                                             a negative time sets the clock back
 //	silent a, overdue a, expired a, alive a              the state of a candidate's heartbeats
+//	listen                                               journald begins to watch them anew, as after a takeover
 //	decide                                               journald stores the decisions that are due
 //
 // Events belong to the group g and, without in=NAME, to the component web and its open term.
@@ -64,6 +65,9 @@ func (j *Journal) play(verb, rest string) error {
 		return err
 	case "decide":
 		return j.decide()
+	case "listen":
+		j.Live.Since, j.Live.ResumedAt = j.Now, j.Now
+		return nil
 	case "silent", "overdue", "expired", "alive":
 		j.changeHeartbeat(verb, rest)
 		return nil
