@@ -63,8 +63,8 @@ CHAOS_RELEASE ?= bin/journald-$(LAST_RELEASE)
 CHAOS_OLD_AGENT ?= bin/journald-bca89ea
 # c6eb9402 is the first release to which an upgrade can be taken back.
 CHAOS_FIRST_RELEASE ?= bin/journald-c6eb9402
-# 153b2963 is the last release with older rules, so an upgrade from it has something to finish.
-CHAOS_OLDER_RULES ?= bin/journald-153b2963
+# aaf7e676 is the last release with older rules, so an upgrade from it has something to finish.
+CHAOS_OLDER_RULES ?= bin/journald-aaf7e676
 export CHAOS_RELEASE CHAOS_FIRST_RELEASE CHAOS_OLDER_RULES CHAOS_OLD_AGENT
 
 .PHONY: chaos

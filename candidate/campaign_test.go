@@ -73,11 +73,15 @@ func TestCampaignStories(t *testing.T) {
 		// See rule RenewingJoin.
 		"a lost tombstone ends no term after a new answer": func(t *testing.T, s *simulation, a, b *steppedCaller) {
 			s.publish("", &journal.Pause{Order: order})
+			s.update(func() { s.core.DelaysAppends = true }) // the note of the lapse is on its way
 			askFor(20, b)
 			s.update(s.loseBucket)
 			require.True(t, a.ask().Leads)
+			s.update(func() { s.core.DelaysAppends = false })
 			s.publish("", &journal.Resume{Order: order})
-			askFor(14, b)
+			for answered := time.Now(); time.Since(answered) < 14*time.Second; {
+				askFor(1, b)
+			}
 			require.Zero(t, b.Epoch)
 		},
 		"a tombstone is found by each request": func(t *testing.T, s *simulation, a, b *steppedCaller) {

@@ -55,6 +55,10 @@ func WithOrder(data Data, o Order) Data {
 		data = new(*d)
 	case *Resume:
 		data = new(*d)
+	case *Mute:
+		data = new(*d)
+	case *Unmute:
+		data = new(*d)
 	case *Policy:
 		data = new(*d)
 	case *Withdraw:

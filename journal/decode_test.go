@@ -335,7 +335,7 @@ func TestEncodeErrorNamesMember(t *testing.T) {
 
 func TestKinds(t *testing.T) {
 	want := "join leave grant revoke confirm ready release withdraw retry health watch " +
-		"transfer exclude include pause resume policy reject schedule takeover push yield hold stale alert clear forget checkpoint refusal cut restore"
+		"transfer exclude include pause resume policy reject schedule mute unmute takeover push yield hold stale alert clear forget checkpoint refusal cut restore"
 	require.Equal(t, want, strings.Join(journal.Kinds(), " "))
 	for _, kind := range journal.Kinds() {
 		text := `{"entry":null,"ready":true,"policy":{}}`

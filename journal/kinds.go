@@ -29,7 +29,7 @@ var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read 
 	// Orders by operators. The members that a policy omits keep their defaults.
 	kindOf[Transfer](true), kindOf[Exclude](true), kindOf[Include](true), kindOf[Pause](true), kindOf[Resume](true),
 	{name: "policy", newData: func() Data { return &Policy{Policy: policy.Default()} }, isPublic: true},
-	kindOf[Reject](true), kindOf[Schedule](true),
+	kindOf[Reject](true), kindOf[Schedule](true), kindOf[Mute](true), kindOf[Unmute](true),
 
 	// Records of journald itself.
 	kindOf[Takeover](false), kindOf[Push](false), kindOf[Yield](false), kindOf[Hold](false), kindOf[Stale](false),

@@ -37,6 +37,8 @@ func kindMembers() map[string]members {
 		"include":    {"candidate actor reason projector", "basis cause"},
 		"pause":      {"actor reason", "until"},
 		"resume":     {"actor reason projector", "basis cause"},
+		"mute":       {"until actor reason", ""},
+		"unmute":     {"alert actor reason projector", "basis cause"},
 		"policy":     {"policy actor reason projector", "targets basis cause"},
 		"reject":     {"sequence actor reason", ""},
 		"schedule":   {"at actor reason", "to force"},

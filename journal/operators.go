@@ -59,6 +59,21 @@ type Resume struct {
 	unknownMembers
 }
 
+// Mute announces maintenance of a group or a component. Alerts that begin during it are recorded, but nobody is notified.
+type Mute struct {
+	Until time.Time `json:"until"`
+	Order
+	unknownMembers
+}
+
+// Unmute cancels a [Mute]. The projector writes one for each alert that has outlasted its mute.
+type Unmute struct {
+	Alert string `json:"alert,omitzero"` // the name of that alert
+	Order
+	*Decision
+	unknownMembers
+}
+
 // Unnamed stands for the journal of an object that names none.
 const Unnamed = "unnamed"
 

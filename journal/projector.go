@@ -133,7 +133,7 @@ type Alert struct {
 	// Subject tells apart the occasions of an alert that is raised anew for each.
 	Subject string `json:"subject,omitzero"`
 	// Renewed is the holder's last renewal, if NoLeader is raised for an open
-	// term with an expired lease.
+	// term with an expired lease. From version 10 of the rules on, a [Watch] states that.
 	Renewed time.Time `json:"renewed,omitzero"`
 	// Proven is as in [LeaseEnd]. For LeaderSilent it is the leader's last sign of life.
 	Proven time.Time `json:"proven,omitzero"`

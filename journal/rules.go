@@ -29,6 +29,8 @@ func (*Exclude) Kind() string    { return "exclude" }
 func (*Include) Kind() string    { return "include" }
 func (*Pause) Kind() string      { return "pause" }
 func (*Resume) Kind() string     { return "resume" }
+func (*Mute) Kind() string       { return "mute" }
+func (*Unmute) Kind() string     { return "unmute" }
 func (*Policy) Kind() string     { return "policy" }
 func (*Reject) Kind() string     { return "reject" }
 func (*Refusal) Kind() string    { return "refusal" }
@@ -60,6 +62,8 @@ func (*Exclude) subjectScope() subjectScope    { return groupScope }
 func (*Include) subjectScope() subjectScope    { return groupScope }
 func (*Pause) subjectScope() subjectScope      { return groupScope }
 func (*Resume) subjectScope() subjectScope     { return groupScope }
+func (*Mute) subjectScope() subjectScope       { return eitherScope }
+func (*Unmute) subjectScope() subjectScope     { return eitherScope }
 func (*Policy) subjectScope() subjectScope     { return groupScope }
 func (*Reject) subjectScope() subjectScope     { return eitherScope }
 func (*Refusal) subjectScope() subjectScope    { return eitherScope }
@@ -204,6 +208,7 @@ func (d *Watch) validate(c *checker) {
 	c.reason(d.Reason, optional)
 	c.end("vacant", d.Vacant)
 	c.time("lastRenewal", d.LastRenewal)
+	c.safeInteger("follows", d.Follows)
 	if a := d.Absence; a != nil {
 		c.optionalName("absence.candidate", a.Candidate)
 		c.text("absence.incarnation", a.Incarnation, 0)
@@ -275,6 +280,21 @@ func (d *Pause) validate(c *checker) {
 }
 
 func (d *Resume) validate(c *checker) {
+	c.operatorOrder(d.Order)
+	d.Decision.validate(c)
+}
+
+func (d *Mute) validate(c *checker) {
+	if c.time("until", d.Until); d.Until.IsZero() {
+		c.fail("until", "is missing; a mute must have an end")
+	}
+	c.operatorOrder(d.Order)
+}
+
+func (d *Unmute) validate(c *checker) {
+	if c.optionalName("alert", d.Alert); (d.Alert == "") != (d.Decision == nil) {
+		c.fail("alert", "is what journald's own records have, and only those")
+	}
 	c.operatorOrder(d.Order)
 	d.Decision.validate(c)
 }
@@ -473,6 +493,8 @@ func DecisionOf(d Data) (decision *Decision, decides bool) {
 	case *Include:
 		return d.Decision, true
 	case *Resume:
+		return d.Decision, true
+	case *Unmute:
 		return d.Decision, true
 	case *Policy:
 		return d.Decision, true

@@ -93,6 +93,8 @@ func orders() []journal.Data {
 		&journal.Include{Candidate: "jm-2", Order: order(), Decision: decided()},
 		&journal.Pause{Until: at(45), Order: order()},
 		&journal.Resume{Order: order(), Decision: decided()},
+		&journal.Mute{Until: at(45), Order: order()},
+		&journal.Unmute{Alert: "NoLeader", Order: order(), Decision: decided()},
 		&journal.Policy{Policy: full(), Targets: targets(), Order: order(), Decision: decided()},
 		&journal.Reject{Sequence: 41, Order: order()},
 		&journal.Schedule{At: at(30), To: "jm-2", Force: true, Order: order()},
@@ -136,7 +138,7 @@ func sampleOf(d journal.Data) journal.Event {
 		e.Source = "candidate/jm-1"
 	case *journal.Watch:
 		e.Source = "observer/k8s"
-	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Pause, *journal.Reject:
+	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Pause, *journal.Mute, *journal.Reject:
 		e.Source = "operator/alice"
 	case *journal.Refusal:
 		e.Source = "journald/access"
@@ -144,7 +146,7 @@ func sampleOf(d journal.Data) journal.Event {
 	switch d.(type) {
 	case *journal.Takeover, *journal.Checkpoint, *journal.Cut, *journal.Restore:
 		e.Group = "_"
-	case *journal.Join, *journal.Leave, *journal.Health, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume,
+	case *journal.Join, *journal.Leave, *journal.Health, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Mute, *journal.Resume,
 		*journal.Policy, *journal.Stale:
 	default:
 		e.Component = "restserver"

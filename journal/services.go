@@ -261,6 +261,10 @@ type Watch struct {
 	// LastRenewal is set if the lock of a guarded target has expired, or has passed to another holder without a release.
 	LastRenewal time.Time `json:"lastRenewal,omitzero"`
 
+	// Follows is set in journald's notes on the signs of life of the open term: to the
+	// record of the note before, or of the grant. A note that follows an older one has no effect.
+	Follows uint64 `json:"follows,omitzero"`
+
 	// Absence makes the record journald's note on a candidate, in place of an observation of a target.
 	Absence *Absence `json:"absence,omitzero"`
 

@@ -141,7 +141,7 @@ func TestValidateScope(t *testing.T) {
 		case "join", "leave", "health", "exclude", "include", "pause", "resume", "policy", "stale":
 			e.Component = "c"
 			requireFieldError(t, e.Validate(), "subject", "is <group> alone for a "+kind)
-		case "alert", "clear", "forget", "reject", "refusal":
+		case "alert", "clear", "forget", "reject", "refusal", "mute", "unmute":
 			e.Component = ""
 			require.NoError(t, e.Validate())
 		default:

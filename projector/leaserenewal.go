@@ -124,7 +124,7 @@ func (l *leaseTracker) watchStarted() {
 		l.view.Requeue(key.group, key.name) // the rules count a leader's silence on from its last proof
 		for _, lease := range leases {
 			lease.renewedAt, lease.lastSeen, lease.fence = justNow, justNow, leaseFence{}
-			lease.ownsHeartbeatKey, lease.heardAtSequence = false, 0
+			lease.ownsHeartbeatKey, lease.heardAtSequence, lease.heartbeatAtSequence = false, 0, 0
 			l.checkSoon(lease)
 		}
 	}

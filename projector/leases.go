@@ -209,6 +209,10 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		}
 	case *journal.Alert:
 		l.awaitSigns(g, result.Component)
+	case *journal.Watch:
+		if d.Follows != 0 && result.Component != nil {
+			l.awaitSigns(g, result.Component)
+		}
 	case *journal.Policy:
 		l.trackGroup(g)
 	}

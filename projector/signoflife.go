@@ -70,12 +70,13 @@ func repeatsGrant(g *view.Group, h view.Holder) bool {
 	return slices.ContainsFunc(g.LedBy(h.Candidate), func(c *view.Component) bool { return c.Term.IsRepeated() && g.Reporter(c.Term) == h })
 }
 
-// awaitSigns marks the processes whose next heartbeat ends an alert of a component or, if that
-// is nil, of the group. Other heartbeats are too many to decide again after each.
+// awaitSigns marks the processes whose next heartbeat ends a silence in a component or, if that
+// is nil, in the group. Other heartbeats are too many to decide again after each.
 func (l *leaseTracker) awaitSigns(g *view.Group, c *view.Component) {
 	if c != nil {
-		if c.Term != nil && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "LeaderSilent" }) {
-			l.reporterLease(g, c.Term).isMissed = true
+		isLeaderSilent := func(a view.Alert) bool { return a.Name == "LeaderSilent" }
+		if t := c.Term; t != nil && (slices.ContainsFunc(c.Alerts, isLeaderSilent) || (t.Notes != nil && t.Notes.SilencedBy != 0)) {
+			l.reporterLease(g, t).isMissed = true
 		}
 		return
 	}

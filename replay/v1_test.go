@@ -37,7 +37,8 @@ func TestJournalsOfV1(t *testing.T) {
 	}
 	// Package journal has samples of the other kinds.
 	for _, kind := range journal.Kinds() {
-		require.True(t, kinds[kind] || slices.Contains([]string{"checkpoint", "reject", "refusal", "schedule", "forget", "cut", "restore"}, kind), "no journal of v1 has a %s", kind)
+		newer := []string{"checkpoint", "reject", "refusal", "schedule", "forget", "cut", "restore", "mute", "unmute"}
+		require.True(t, kinds[kind] || slices.Contains(newer, kind), "no journal of v1 has a %s", kind)
 	}
 }
 

@@ -115,7 +115,7 @@ func (w *world) fillDefaults(verb, component string, args map[string]jsontext.Va
 			return nil // a gap has no entry
 		}
 		return w.fillWatch(component, args)
-	case "transfer", "schedule", "exclude", "include", "pause", "resume", "policy":
+	case "transfer", "schedule", "exclude", "include", "pause", "resume", "mute", "unmute", "policy":
 		setDefault(args, "actor", quote("test"))
 		setDefault(args, "reason", quote("test"))
 		for _, member := range []string{"until", "at"} {

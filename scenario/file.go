@@ -226,7 +226,7 @@ const LockKind = "k8s/election"
 func eventVerbs() []string {
 	return []string{
 		"join", "leave", "grant", "revoke", "confirm", "ready", "release", "withdraw", "health",
-		"watch", "transfer", "schedule", "exclude", "include", "pause", "resume", "policy", "retry",
+		"watch", "transfer", "schedule", "exclude", "include", "pause", "resume", "mute", "unmute", "policy", "retry",
 	}
 }
 

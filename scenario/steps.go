@@ -402,7 +402,8 @@ func (w *world) report(o *object, component string) error {
 	if o.isDropped && w.scenario.policy.Authority == policy.Backend {
 		seen.Vacant = journal.EndDeleted
 	}
-	return w.appendEvent(w.event(journal.RoleObserver.Source(o.name), component, seen))
+	_, instance := w.view.Projector()
+	return w.appendEvent(w.event(journal.RoleObserver.Source(instance+"/"+o.name), component, seen))
 }
 
 // event returns an event with the current time and an ID for the next record.

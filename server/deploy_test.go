@@ -81,7 +81,7 @@ func (m metricNames) checkExpression(t *testing.T, expr string) {
 // alertNames returns the alerts that the view can raise.
 func alertNames(t *testing.T) (names []string) {
 	t.Helper()
-	source, err := os.ReadFile("../view/ruletable.go")
+	source, err := os.ReadFile("../view/alert_table.go")
 	require.NoError(t, err)
 	for _, m := range regexp.MustCompile(`\balert[A-Z]\w*\s*= "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		names = append(names, m[1])

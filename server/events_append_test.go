@@ -421,9 +421,15 @@ func TestConfirmNeedsNoAttempt(t *testing.T) {
 	})
 }
 
-func TestWatchWithoutSequenceIsStoredWithAWarning(t *testing.T) {
+func TestWatchWithoutSequenceHasAWarningUnderOlderRules(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		h := start(t, options{settings: settingsWith(cm(),
+		underRules9 := func(h *harness) *view.View {
+			takeover := journal.Event{ID: "1", Source: "projector/old", Group: "_", Data: &journal.Takeover{Instance: "old", Rules: 9}}
+			_, err := h.log.Append(t.Context(), takeover)
+			require.NoError(t, err)
+			return nil
+		}
+		h := start(t, options{initialView: underRules9, settings: settingsWith(cm(),
 			journal.Target{Name: "guarded", Kind: "test", Guarded: true},
 			journal.Target{Name: "observed", Kind: "test", Observe: true},
 			journal.Target{Name: "elsewhere", Kind: "test", Components: []string{"other"}},

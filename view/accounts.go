@@ -108,13 +108,6 @@ func (g *Group) mutableEndNote(c *Component, epoch uint64) *EndNote {
 	return c.keptEndNote(epoch)
 }
 
-// noteOverdue makes the open term's time without an address count as downtime (rule GrantedUnconfirmed).
-func (g *Group) noteOverdue(c *Component) {
-	if t := c.Term; t != nil && t.Stopped == 0 && g.worksFromGrant() && g.has(feature.FactualAlerts) {
-		c.mutableHandover().Overdue = t.Epoch
-	}
-}
-
 // noteWait is called before the holder of the open term begins to work at a time.
 func (f *recordApplier) noteWait(c *Component, at time.Time) {
 	g, t := f.group, c.Term

@@ -67,6 +67,8 @@ func (g *Group) needsApproval(data journal.Data) bool {
 		return d.Force && slices.Contains(approvals.Orders, policy.ForcedTransfer)
 	case *journal.Schedule:
 		return g.needsApproval(&journal.Transfer{Force: d.Force})
+	case *journal.Mute: // it silences pages, as forget does
+		return g.needsApproval(&journal.Withdraw{})
 	case *journal.Policy:
 		// A policy that changes the approval settings needs approval too.
 		// Otherwise one person could switch the approvals off.
@@ -85,6 +87,8 @@ func (f *recordApplier) addPendingOrder() judgement {
 		why = g.transferRejection(f.component, d.To, d.Force, f.view.time)
 	case *journal.Schedule:
 		why = f.scheduleRejection(d)
+	case *journal.Mute:
+		why = f.muteRejection(d)
 	}
 	if why != "" {
 		return f.result(Invalid, why)

@@ -224,7 +224,7 @@ func (v *View) decideAlerts(g *Group, now time.Time, live Liveness, isBatch bool
 
 	for _, entry := range q.components {
 		d := decider{group: g, component: entry.Component, now: now, liveness: live}
-		if d.applyRules(alertRules); d.decidedEvents == nil {
+		if d.applyRules(componentRules[2:]); d.decidedEvents == nil { // all but elections and yields
 			continue
 		}
 		q.hadAlerts, alerts = true, append(alerts, *d.proposal())

@@ -28,17 +28,6 @@ func (c *Component) endConflict(session string) {
 	}
 }
 
-func (d *decider) updateElectionConflictAlert() {
-	if d.component.handoverState().Conflict == "" || d.group.Policy.Election != policy.Managed {
-		d.clearAlert(alertElectionConflict, "the lock is free, or the group's election is external", 0)
-		return
-	}
-	d.raiseAlert(alertElectionConflict, 0, func() string {
-		return "its lock has a holder, but journald elects in the group " + d.group.Name + " and so can't record or publish that leader; " +
-			"move the managed components to another group, and set election: external for this one"
-	})
-}
-
 // endRefusedElections ends the elections that exist only through a leaving
 // candidate which has asked in vain for a managed group.
 func (f *recordApplier) endRefusedElections(k *Candidate) {

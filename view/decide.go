@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/eventtext"
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -171,6 +170,9 @@ type decider struct {
 	// rules, and this one refrains from. Its journals must still verify.
 	isAudit bool
 
+	// isDescribing makes the rule of an open alert decide it again, for its present text.
+	isDescribing bool
+
 	// The decision that a rule has made, as in Proposal. decidedEvents is nil
 	// until a rule has decided.
 	decidedEvents                 []journal.Data
@@ -251,256 +253,6 @@ func (d *decider) expireOrders() {
 
 func newOrderFromJournald(reason string) journal.Order {
 	return journal.Order{Actor: "journald", Reason: reason}
-}
-
-// updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In
-// a managed group, rule ConfirmTimeout may replace the holder in addition.
-func (d *decider) updateUnconfirmedGrantAlert() {
-	t := d.component.Term
-	// Terms that an observer reports never raise the alert GrantedUnconfirmed.
-	// The observer stores grant and confirmation together, but may give the
-	// grant a past time, so the confirmation would look overdue between the two
-	// records.
-	if t == nil || t.Confirmed || d.component.FromObserver() || d.component.HasEnded() {
-		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
-	} else if d.hasLasted(t.recordedAt()) {
-		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
-			return t.Candidate + " was elected, and has not confirmed its address since " +
-				formatTime(t.Since)
-		})
-	} else {
-		d.clearAlert(alertGrantedUnconfirmed, "a newer term has not waited for so long", t.Epoch)
-	}
-}
-
-// updateFlappingAlert raises or clears the alert LeaderFlapping.
-func (d *decider) updateFlappingAlert() {
-	limit, window := d.group.Policy.Flapping, d.group.Policy.Health.Window
-	starts := d.component.Terms
-
-	// Leadership is flapping if more terms than the policy allows began within
-	// its health window.
-	first := len(starts) - limit - 1
-	if first >= 0 && !d.component.IsJob() && !d.component.HasEnded() && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
-		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
-			return fmt.Sprintf("more than %d terms within %s", limit, window)
-		})
-		return
-	}
-	d.clearAlert(alertLeaderFlapping, "the leader changes rarely enough again", d.component.Epoch)
-}
-
-// updateOverlappingTermsAlert keeps the alert OverlappingTerms active while a
-// recently superseded term has not been revoked, so that there may be two
-// leaders.
-func (d *decider) updateOverlappingTermsAlert() {
-	for _, o := range d.component.handoverState().Overlaps {
-		if o.Beside == 0 && !d.group.isRetired(d.component) && !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
-			if d.mayFindLapse(o.Since) {
-				return
-			}
-			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string { return o.describe(d.group, d.component) })
-			return
-		}
-	}
-	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
-}
-
-func (o Overlap) describe(g *Group, c *Component) string {
-	if n := c.Evidence.claimOf(o.Session); g.has(feature.TwoHolders) && n != nil && n.Refused != 0 && c.hasSeenHigherRevision(&n.Lock) {
-		return fmt.Sprintf("%s claims the lock at revision %d although it was won at revision %d, so two may be working (session %s)",
-			n.Candidate, n.Lock.Revision, c.knownLock(&n.Lock).Revision, o.Session)
-	}
-	if o.IsGuess && !c.hadTerm(o.Session) {
-		return "the order of terms was not known, so session " + o.Session + " was refused although its holder may be leading"
-	}
-	text := "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
-	if o.IsGuess {
-		text += "; the order of their terms was not known"
-	}
-	return text
-}
-
-// mayFindLapse reports whether an observer may be about to show that a holder which was
-// superseded at this time had lost its lock before.
-func (d *decider) mayFindLapse(superseded time.Time) bool {
-	reported := d.liveness.ResumedAt
-	if d.component.observedLock() != nil || len(d.group.Unobserved) > 0 {
-		reported = maxTime(reported, superseded)
-	}
-	return d.group.has(feature.Downtime) && !d.deadlinePassed(reported.Add(lateReportsWithin))
-}
-
-// driftTimeout is how long a target must be out of sync to raise the alert
-// PublishedDrift, and how long it must be in sync again to clear it.
-const driftTimeout = time.Minute
-
-// updateDriftAlert raises the alert PublishedDrift when a target has been wrong
-// or unknown for a minute, or was changed by others three times within the
-// policy's window. It clears it when the target has been right for a minute.
-func (d *decider) updateDriftAlert() {
-	lockDrift, lockDiffers := d.describeLockMismatch()
-	if lockDrift != "" {
-		d.raiseAlert(alertPublishedDrift, d.component.observedLock().Sequence, func() string {
-			return lockDrift
-		})
-		return
-	}
-
-	allInSync := !lockDiffers
-	drifted := "" // the first target that justifies the alert
-	for i := range d.group.Targets {
-		name := d.group.Targets[i].Name
-		t := d.component.Targets[name]
-		if t == nil || d.isRightlyEmpty(t, alertPublishedDrift) {
-			continue
-		}
-		if d.group.has(feature.GuardedSystems) && d.group.Targets[i].Guarded && t.Entry == nil {
-			continue // rule LeaderUnpublished reports this case
-		}
-		isUnknown := t.UnknownSince != 0 && d.isWritten(&d.group.Targets[i])
-		if isUnknown || !t.OutSince.IsZero() || d.isRecoveringFromDrift(t) {
-			allInSync = false
-		}
-		staysUnknown := isUnknown && d.hasLasted(t.UnknownSince.time())
-		if drifted == "" && (staysUnknown || d.hasDrifted(t)) {
-			drifted = name
-		}
-	}
-
-	if allInSync {
-		d.clearAlert(alertPublishedDrift, "every target has been in sync for "+driftTimeout.String(),
-			d.intentSequence())
-	}
-	if drifted != "" {
-		d.raiseAlert(alertPublishedDrift, d.intentSequence(), func() string {
-			return d.driftReason(drifted)
-		})
-	}
-}
-
-// isWritten reports whether journald has something to publish in a target.
-func (d *decider) isWritten(spec *journal.Target) bool {
-	return !spec.Observe && !spec.Guarded && d.component.Intent != nil
-}
-
-// isRecoveringFromDrift reports whether a target is in sync, but has not been
-// for long enough to clear an active PublishedDrift alert.
-func (d *decider) isRecoveringFromDrift(t *Target) bool {
-	return !t.SyncSince.IsZero() &&
-		isAlertActive(d.component.Alerts, alertPublishedDrift) &&
-		!d.deadlinePassed(t.SyncSince.Add(driftTimeout))
-}
-
-// hasDrifted reports whether a target has been wrong for too long, or was
-// changed by others too often.
-func (d *decider) hasDrifted(t *Target) bool {
-	if d.hasLasted(t.OutSince) {
-		return true
-	}
-	return len(t.Drifts) == driftAlertThreshold &&
-		d.now.Sub(t.Drifts[0].time()) < time.Duration(d.group.Policy.Health.Window)
-}
-
-func (d *decider) driftReason(target string) string {
-	t := d.component.Targets[target]
-	if d.hasLasted(t.OutSince) {
-		return fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince))
-	}
-	if since := t.UnknownSince.timeOrZero(); d.hasLasted(since) {
-		return fmt.Sprintf("the content of %s has not been known since %s", target, formatTime(since))
-	}
-	reason := fmt.Sprintf("%s was changed by others %d times within %s", target, driftAlertThreshold, d.group.Policy.Health.Window)
-	if t.Writer != "" {
-		reason += ", last by " + truncate(t.Writer)
-	}
-	return reason
-}
-
-// updateTargetFailingAlert keeps the alert TargetFailing active while a write
-// to a target is failing with a permanent error, or a target keeps a former leader.
-func (d *decider) updateTargetFailingAlert() {
-	for i := range d.group.Targets {
-		name := d.group.Targets[i].Name
-		if t := d.component.Targets[name]; t != nil && t.isRefused() && !d.isRightlyEmpty(t, alertTargetFailing) {
-			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string {
-				return name + ": " + t.Error
-			})
-			return
-		}
-	}
-	for i := range d.group.Targets {
-		name := d.group.Targets[i].Name
-		switch t := d.component.Targets[name]; {
-		case t == nil:
-		case t.showsLeaderOfOtherJournal(d.component):
-			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string { return t.describeOtherJournal(d.group.Name, name) })
-			return
-		case d.keepsFormerLeader(t):
-			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string { return t.describeFormerLeader(name) })
-			return
-		}
-	}
-	d.clearAlert(alertTargetFailing, "no target refuses the write any more", d.intentSequence())
-}
-
-// isRightlyEmpty reports whether a target has lost the entry of a leader that has stopped anyway, as with its namespace.
-// That raises no alert, but one that is open ends only once no leader is wanted. The deletion of a namespace
-// stops the pods first, so their workload may still ask for a leader at that time.
-func (d *decider) isRightlyEmpty(t *Target, alert string) bool {
-	if !d.group.has(feature.WantedLeaders) || t.Entry != nil || t.Pushed == 0 || t.OutSince.IsZero() {
-		return false
-	}
-	state, _ := d.group.Availability(d.component)
-	return state == NotWanted || (state == Down && !isAlertActive(d.alerts(), alert))
-}
-
-// intentSequence returns the sequence of the record that set the leader info,
-// or the epoch if there is none.
-func (d *decider) intentSequence() uint64 {
-	if d.component.Intent == nil {
-		return d.component.Epoch
-	}
-	return d.component.Intent.Sequence
-}
-
-// raiseAlert decides to raise an alert, unless it is active already.
-func (d *decider) raiseAlert(name string, cause uint64, reason func() string) {
-	if !isAlertActive(d.alerts(), name) {
-		d.decidedEvents = []journal.Data{&journal.Alert{Name: name, Reason: reason()}}
-		d.causeSequences = sequenceAsCauseList(cause)
-	}
-}
-
-// raiseAlertAbout raises an alert for a subject. One for another subject is cleared first, for the
-// reason superseded. headline is the part of the alert's reason that goes with its subject.
-func (d *decider) raiseAlertAbout(next *journal.Alert, cause uint64, headline, superseded string) {
-	i := slices.IndexFunc(d.alerts(), func(a Alert) bool { return a.Name == next.Name })
-	if i < 0 {
-		if !d.group.has(feature.FactualAlerts) {
-			next.Subject = ""
-		}
-		d.decidedEvents, d.causeSequences = []journal.Data{next}, sequenceAsCauseList(cause)
-	} else if raised := &d.alerts()[i]; raised.Subject != next.Subject && !raised.isOldWithHeadline(headline) {
-		d.clearAlert(next.Name, superseded, 0)
-	}
-}
-
-// clearAlert decides to clear an alert, if it is active.
-func (d *decider) clearAlert(name, reason string, cause uint64) {
-	if isAlertActive(d.alerts(), name) {
-		d.decidedEvents = []journal.Data{&journal.Clear{Name: name, Reason: reason}}
-		d.causeSequences = sequenceAsCauseList(cause)
-	}
-}
-
-// alerts returns the active alerts of the component, or of the group if there
-// is no component.
-func (d *decider) alerts() []Alert {
-	if d.component == nil {
-		return d.group.Alerts
-	}
-	return d.component.Alerts
 }
 
 func sequenceAsCauseList(sequence uint64) []uint64 {
@@ -597,6 +349,11 @@ func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator
 	case *journal.Reject:
 		e.Decision = &d
 		return fmt.Sprint(d.Cause)
+	case *journal.Unmute:
+		e.Decision = &d
+		return fmt.Sprint(d.Cause)
+	case *journal.Watch: // a note states no decision
+		return fmt.Sprint(e.Follows)
 	case *journal.Forget:
 		e.Decision = d
 	case *journal.Resume:

@@ -60,8 +60,8 @@ func (d *decider) resumes(holder, standby *Candidate) bool {
 // never worked, since it still has the end of the leader before. Such a term is lost unless it has failed.
 func (d *decider) wasReleasedAsLost() bool {
 	c := d.component
-	if s := c.handoverState().Failures; c.Term.Began == 0 && d.group.has(feature.WantedLeaders) {
-		return s == nil || s.Epoch != c.Term.Epoch
+	if c.Term.Began == 0 && d.group.has(feature.WantedLeaders) {
+		return !d.group.hasHolderFailed(c)
 	}
 	return c.vacancy().End == journal.EndLapsed
 }

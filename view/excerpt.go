@@ -20,6 +20,11 @@ func (g *Group) concernedBy(e *journal.Event) map[string]*Component {
 			return nil
 		}
 		named = []*Component{c}
+	case *journal.Mute, *journal.Unmute:
+		if c == nil {
+			return nil
+		}
+		named = []*Component{c}
 	case *journal.Exclude:
 		named = g.componentsOf(d.Candidate)
 	default:

@@ -135,3 +135,14 @@ func (v *View) Queued() []string {
 
 // IsRelayed reports whether the decision is only for released clients.
 func (p *Proposal) IsRelayed() bool { return p.isRelayed }
+
+// WithoutAlerts switches off all alerts that are no facts while play runs. No other test may run meanwhile.
+func WithoutAlerts(play func()) {
+	onlyFacts := func(alerts []alertRule) []alertRule {
+		return slices.DeleteFunc(slices.Clone(alerts), func(a alertRule) bool { return a.kind != fact })
+	}
+	defer func(c, g []rule) { componentRules, groupRules = c, g }(componentRules, groupRules)
+	componentRules = withAlerts(componentElections, onlyFacts(componentAlerts))
+	groupRules = withAlerts(groupElections, onlyFacts(groupAlerts))
+	play()
+}

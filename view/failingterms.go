@@ -1,9 +1,7 @@
 package view
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -126,27 +124,4 @@ func (g *Group) changesFailedTerms(p *Proposal) bool {
 		}
 		return false
 	})
-}
-
-// updateCandidateFailingAlert names the candidates that keep failing. It is raised anew when the names change.
-func (d *decider) updateCandidateFailingAlert() {
-	g := d.group
-	var names []string
-	isInUse := func(name string) bool { return !g.isRetired(g.Components[name]) }
-	for _, k := range g.Candidates {
-		if g.hasFailedTerms(k) && (k.Components == nil || slices.ContainsFunc(k.Components, isInUse)) &&
-			!d.deadlinePassed(g.forgivenAt(k.Failed)) {
-			names = append(names, k.Name)
-		}
-	}
-	if names == nil {
-		d.clearAlert(alertCandidateFailing, "no candidate's terms keep failing", 0)
-		return
-	}
-	slices.Sort(names)
-	subject, first := truncate(strings.Join(names, ", ")), g.Candidates[names[0]].Failed
-	headline := "the terms of " + subject + " keep failing"
-	reason := fmt.Sprintf("%s; on %s, %s", headline, names[0], first.Report)
-	alert := &journal.Alert{Name: alertCandidateFailing, Subject: subject, Reason: reason}
-	d.raiseAlertAbout(alert, first.Sequence, headline, "a new alert follows, since now "+headline)
 }

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +24,10 @@ type failureSeries struct {
 	Holders   *[]string       `json:"holders,omitzero"` // a pointer, since the type was released as comparable
 	Relapses  int             `json:"relapses,omitzero"`
 	Unnoticed policy.Duration `json:"unnoticed,omitzero"` // how long the last stop may have taken to show
+
+	// SeamlessSince is the sequence at which the series began, until it has a failure, a restart or enough Gaps to be an outage.
+	SeamlessSince uint64          `json:"seamlessSince,omitzero"`
+	Gaps          policy.Duration `json:"gaps,omitzero"`
 }
 
 // maxSettleTime is the longest time within which a term counts as having ended at once.
@@ -34,10 +37,14 @@ func (g *Group) settleTime() time.Duration {
 	return min(maxSettleTime, time.Duration(g.Policy.LeaderlessAfter))
 }
 
+// A rollout makes a row of short terms too, but it stops each old process only once. So a crash loop shows
+// in relapses: failures that a holder reports, crashes at once, and short terms of a restarted process (rule CrashLoop).
+const loopRelapses = 3
+
 // IsLoop reports whether the series is a crash loop. Older rules took two reported failures, or three lapses.
 func (s *failureSeries) IsLoop() bool {
 	if s != nil && s.Holders != nil {
-		return s.Relapses >= loopRelapses
+		return s.Relapses >= loopRelapses && s.SeamlessSince == 0
 	}
 	return s != nil && (s.Count > 2 || (s.Count == 2 && s.Report != ""))
 }
@@ -62,6 +69,9 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 	end := journal.EndFailed
 	switch {
 	case journal.IsFailure(reason):
+		if f.group.has(feature.PassiveAlerts) {
+			c.Term.mutableNotes().HasFailed = true
+		}
 		f.countFailure(c, c.Term.Candidate+" "+truncate(strings.TrimSpace(reason)))
 		f.blameHolder(c, reason)
 	case reason == reasonLockLost && c.Term.Released && c.vacancy().End == "":
@@ -118,15 +128,17 @@ func (f *recordApplier) hasReportedLoss() bool {
 	return f.group.has(feature.Failures) && (v.End == journal.EndFailed || isLost)
 }
 
-// describeOutage returns the reason of the alert NoLeader.
-func (c *Component) describeOutage(since time.Time) string {
-	s, text := c.handoverState().Failures, "nobody has led since "+formatTime(since)
-	isLoop := s.IsLoop() && since.Before(s.Last)
-	if isLoop {
-		text = fmt.Sprintf("%d terms in a row have failed since %s", s.Count, formatTime(s.Since))
+// trialTime is how long a term must work to end a crash loop.
+func (g *Group) trialTime() time.Duration {
+	return min(time.Minute, time.Duration(g.Policy.Health.HoldDown))
+}
+
+// hasHolderFailed reports whether the holder of the open term has reported a failure. Older rules
+// ask the series of failures, which the end of a page may have dropped.
+func (g *Group) hasHolderFailed(c *Component) bool {
+	if g.has(feature.PassiveAlerts) {
+		return c.Term.notes().HasFailed
 	}
-	if s != nil && s.Report != "" && (isLoop || c.vacancy().End == journal.EndFailed) {
-		text += "; " + s.Report
-	}
-	return text
+	s := c.handoverState().Failures
+	return s != nil && s.Epoch == c.Term.Epoch
 }

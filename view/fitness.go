@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -237,7 +238,7 @@ func (g *Group) isHolderFailing(k *Candidate) bool {
 		return true
 	}
 	silenceIsFailure := g.Policy.Health.SilentLeader == policy.Yield
-	if k.Silent == nil || !silenceIsFailure || isAlertActive(g.Alerts, alertObserversSilent) {
+	if k.Silent == nil || !silenceIsFailure || g.areObserversSilent() {
 		return false
 	}
 
@@ -289,3 +290,6 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 	}
 	return 0
 }
+
+// earliest returns the earlier of two times, of which a zero one does not count.
+func earliest(a, b time.Time) time.Time { return minTime(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -59,7 +59,7 @@ type TermNotes struct {
 	OvertakenBy uint64 `json:"overtakenBy,omitzero"`
 	// Exclusion is the sequence of an exclusion that the elector has not heeded.
 	Exclusion uint64 `json:"exclusion,omitzero"`
-	// IsLastResort is set if it has won after the alert NoLeader, since no other did.
+	// IsLastResort is set if it has won after a gap of leaderlessAfter, since no other did.
 	IsLastResort bool `json:"lastResort,omitzero"`
 	// Lapsed is set if the holder's lease has expired, and nobody could follow.
 	Lapsed bool `json:"lapsed,omitzero"`
@@ -82,6 +82,15 @@ type TermNotes struct {
 	SilencedBy uint64 `json:"silencedBy,omitzero"`
 	// RestartedAt is the join of the holder's newest process, if that came while it was kept in bad health.
 	RestartedAt time.Time `json:"restartedAt,omitzero"`
+
+	// NotedBy is the sequence of the newest note on the holder's signs of life.
+	NotedBy uint64 `json:"notedBy,omitzero"`
+
+	// IsKept is set from a hold until the holder passes its checks or is told to yield. Term.Held also ends with its alert.
+	IsKept bool `json:"kept,omitzero"`
+
+	// HasFailed is set if the holder has reported a failure.
+	HasFailed bool `json:"failed,omitzero"`
 }
 
 func (t *Term) notes() *TermNotes {
@@ -283,7 +292,7 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 func (f *recordApplier) isVacancyKnown(d *journal.Revoke) bool {
 	c := f.component
 	if t := c.Term; t.HasLapsed() && t.Released && f.group.has(feature.Failures) {
-		if s := c.handoverState().Failures; f.group.HolderLeft(t) == 0 || (s != nil && s.Epoch == t.Epoch) {
+		if f.group.HolderLeft(t) == 0 || f.group.hasHolderFailed(c) {
 			return true // neither a release nor the report of a crash makes a lapse an orderly end
 		}
 	}
@@ -400,9 +409,7 @@ func (f *recordApplier) endElection() {
 
 func (f *recordApplier) markEnded(c *Component, at time.Time) {
 	c.mutableHandover().EndedAt = at
-	if f.group.has(feature.Availability) && len(f.group.Alerts) > 0 {
-		f.view.queue.add(f.group, nil) // nobody misses its candidates any more
-	}
+	f.view.queue.add(f.group, nil) // nobody misses its candidates any more
 	if c.Term != nil && c.IsSilent() && f.group.has(feature.Availability) {
 		f.markOvertaken(c) // or a reinstall would find the dead leader still in office
 	}
@@ -424,22 +431,4 @@ func (f *recordApplier) reopen(c *Component) {
 		c.Handover.EndedAt = time.Time{}
 		c.Terms = keepNewest(c.Terms, 1)
 	}
-}
-
-// updateLockAbandonedAlert keeps the alert LockAbandoned active until somebody
-// takes the lock or ends its election.
-func (d *decider) updateLockAbandonedAlert() {
-	c, since := d.component, d.component.LeaderlessSince
-	if d.group.has(feature.WantedLeaders) {
-		if since = c.need().UnusedSince; !since.IsZero() && d.group.recordedDemand(c) != unused {
-			since = time.Time{}
-		}
-	}
-	if c.vacancy().End != journal.EndAbandoned || since.IsZero() {
-		d.clearAlert(alertLockAbandoned, "somebody leads, or the election has ended", 0)
-		return
-	}
-	d.raiseAlert(alertLockAbandoned, c.leadershipLossSequence(), func() string {
-		return "nobody has led since " + formatTime(since) + "; if nobody should, `journald forget` ends the election"
-	})
 }

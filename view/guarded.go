@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
@@ -179,45 +178,6 @@ func (t *Target) revokeReason() string {
 		return reasonLockLost
 	}
 	return reasonShutdown
-}
-
-// updateLeaderUnpublishedAlert raises or clears the alert LeaderUnpublished.
-//
-// A system that is shutting down does not renew its lock, so there is no alert.
-// A system that has just started may need some time to recover its state. It
-// gets the policy's confirmWithin for that.
-func (d *decider) updateLeaderUnpublishedAlert() {
-	for spec, t := range d.guardedTargets {
-		if !t.isEntryErasedWhileLockRenewed() {
-			continue
-		}
-
-		grace := d.delay
-		if d.component.Leader() == nil {
-			grace = max(grace, time.Duration(d.group.Policy.ConfirmWithin))
-		}
-		if d.deadlinePassed(t.ErasedAt.Add(grace)) {
-			d.raiseAlert(alertLeaderUnpublished, t.Trouble, func() string {
-				return d.group.leaderUnpublishedAlertText(d.component, spec, t)
-			})
-		}
-		return
-	}
-	d.clearAlert(alertLeaderUnpublished, "a leader is published, or the system has stopped",
-		d.intentSequence())
-}
-
-// leaderUnpublishedAlertText returns the text of the alert LeaderUnpublished,
-// with its cause and a remedy.
-func (g *Group) leaderUnpublishedAlertText(c *Component, spec *journal.Target, t *Target) string {
-	remedy := "Add the plug-in journald-flink to Flink's lib folder, " +
-		"set onErase: reelect, or restart the JobManager"
-	if g.Policy.OnErase.For(c.Name) == policy.Reelect {
-		remedy = "journald takes the lock for a moment, so that the system elects anew (onErase: reelect)"
-	}
-	return fmt.Sprintf("%s has shown no leader of %s since %s. "+
-		"%s holds the lock and renews it, but has not confirmed %s (FLINK-40114). %s",
-		spec.Name, c.Name, formatTime(t.ErasedAt), truncate(t.Holder), c.Name, remedy)
 }
 
 // forcedElectionForErasedEntry returns the new election that a guarded system

@@ -254,13 +254,7 @@ func (g *Group) noteRun(c *Component, holder *Candidate) {
 	}
 	j.Latest = nil
 	j.Latest = &jobRun{Session: t.Session, Candidate: t.Candidate, Incarnation: t.Incarnation, Before: *j}
-	if j.Missed != nil && j.Failed == 0 && isAlertActive(c.Alerts, alertRunFailed) { // it lasts until a success
-		j.Failed, j.Failure = j.Missed.Sequence, j.Missed.Report
-	}
-	j.Missed = nil
-	if !isAlertActive(c.Alerts, alertRunFailed) {
-		j.GaveUp = failedTicks{}
-	}
+	c.endMissedTicks()
 }
 
 func (f *recordApplier) saysNotStarted(reason string) bool {
@@ -339,3 +333,5 @@ func (g *Group) jobAfterEnd(c *Component) *jobState {
 		IsService: true, HasOutlastedEnd: true,
 	}
 }
+
+func (j *jobState) hasDeadline() bool { return j != nil && !j.IsService && j.Deadline.Within != 0 }

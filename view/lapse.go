@@ -51,19 +51,59 @@ func (c *Component) backdateStop(gap *LateGap, stop *timestamp, to time.Time) bo
 	return true
 }
 
-// LapseWithoutFailover returns the note of rule Lapse, without a target, if the lease of a component's working
-// leader has ended and nobody can take over. Otherwise it returns nil.
+// LapseWithoutFailover returns the note of rule Lapse, without a target, if the lease of a component's working leader has
+// ended and nobody can take over. Otherwise it returns nil, and so it does from version 10 of the rules on, under
+// which [View.Decide] returns that note.
 func (g *Group) LapseWithoutFailover(c *Component, now time.Time, live Liveness) *journal.Watch {
-	d, t := decider{group: g, component: c, now: now, liveness: live}, c.Term
-	if t == nil || t.Began == 0 || t.Stopped != 0 || !d.isLeaseEnded() || (!g.Paused && d.successor() != nil) {
+	d := decider{group: g, component: c, now: now, liveness: live}
+	if g.has(feature.PassiveAlerts) || c.Term == nil || !d.isLeaseEnded() {
 		return nil
 	}
-	renewed := live.Ended[t.holderKey(g)].Renewed
+	return d.lapseNote()
+}
+
+// lapseNote returns the note for a working leader whose lease has expired without a failover, or nil.
+func (d *decider) lapseNote() *journal.Watch {
+	g, t := d.group, d.component.Term
+	if t.Began == 0 || t.Stopped != 0 || !d.isLapseDue() || (d.isLeaseEnded() && !g.Paused && d.successor() != nil) {
+		return nil
+	}
+	renewed := d.lastRenewal(d.leaseExpiredSince())
 	proven, end := d.dateLapse(renewed)
 	return &journal.Watch{
 		Sequence: t.Epoch, Vacant: cmp.Or(end, journal.EndLapsed),
 		Since: cmp.Or(proven, renewed), Until: renewed.Add(time.Duration(g.Policy.Lease.Duration)),
 	}
+}
+
+// isLapseDue reports whether the lease of the open term has ended, or has been expired for long while no tombstone could end it.
+func (d *decider) isLapseDue() bool {
+	expired := d.leaseExpiredSince()
+	return !expired.IsZero() && (d.isLeaseEnded() || d.deadlinePassed(expired.Add(time.Duration(d.group.Policy.LeaderlessAfter))))
+}
+
+// lastRenewal returns the latest possible renewal of the open term's lease, which has expired at a time.
+func (d *decider) lastRenewal(expired time.Time) time.Time {
+	if end := d.liveness.Ended[d.component.Term.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
+		return end.Renewed
+	}
+	return expired.Add(-time.Duration(d.group.Policy.Lease.Duration))
+}
+
+// renewalNote returns the note for a lapsed leader that has renewed its lease after all, or nil.
+// A simulation or a standby, which watches no heartbeats, can't know that.
+func (d *decider) renewalNote() *journal.Watch {
+	c, t := d.component, d.component.Term
+	if !d.group.mayResume(c) || d.liveness.Since.IsZero() || !d.holdsLease() || !d.isLeaseRenewed() {
+		return nil
+	}
+	return &journal.Watch{Sequence: t.Epoch, Since: t.StoppedAt(), Until: d.now, Reason: t.Candidate + " had not renewed its lease"}
+}
+
+// mayResume reports whether nothing but a lapse has stopped the holder of the open term.
+func (g *Group) mayResume(c *Component) bool {
+	t := c.Term
+	return t.HasLapsed() && t.Confirmed && !t.Released && g.Policy.Election == policy.Managed && g.HolderLeft(t) == 0 && !c.HasEnded()
 }
 
 // HasStandby reports whether a candidate may be elected, other than a holder whose lease has expired.

@@ -61,6 +61,10 @@ type Liveness struct {
 	// they were lost. Its lease may still run. If it is nil, all were heard.
 	IsUnheard func(Holder) bool
 
+	// HasMissedReports reports whether the sender of lock reports has missed three while
+	// this instance was listening. No rule depends on it. It may be nil.
+	HasMissedReports func(Holder) bool
+
 	// IsFenced reports whether a term's lease can't be renewed any more. It may still run, and its
 	// holder may have begun another. If it is nil, only Lapsed and Ended count.
 	IsFenced func(h Holder, epoch uint64) bool
@@ -149,16 +153,29 @@ func (d *decider) leaseExpiredSince() time.Time {
 	return d.liveness.Lapsed[d.component.Term.holderKey(d.group)]
 }
 
-// isLeaseRenewed reports whether the holder is known to renew its lease. After
-// a takeover, this becomes known after the duration of a lease.
+// holdsLease reports whether the lease of the open term, if it has one, has neither expired nor been fenced off.
+// The heartbeats of a fenced holder are those of a standby.
+func (d *decider) holdsLease() bool {
+	t := d.component.Term
+	return d.leaseExpiredSince().IsZero() && (d.liveness.IsFenced == nil || !d.liveness.IsFenced(t.holderKey(d.group), t.Epoch))
+}
+
+// isLeaseRenewed reports whether the holder is known to renew its lease. A takeover gives every holder a new one, so that
+// takes a heartbeat which this instance has received itself. It also takes a lease, in which a holder reports that it has stopped.
 func (d *decider) isLeaseRenewed() bool {
-	if d.component.Term == nil || d.group.Policy.Election != policy.Managed || d.liveness.Since.IsZero() {
+	t := d.component.Term
+	if t == nil || d.group.Policy.Election != policy.Managed || d.liveness.Since.IsZero() {
 		return true
 	}
-
 	// The holder may still be using the longer lease of an earlier policy.
-	lease := max(d.group.Policy.Lease.Duration, d.group.LongestLease)
-	return d.deadlinePassed(d.liveness.Since.Add(time.Duration(lease)))
+	if lease := max(d.group.Policy.Lease.Duration, d.group.LongestLease); !d.deadlinePassed(d.liveness.Since.Add(time.Duration(lease))) {
+		return false
+	}
+	heartbeat, _ := d.liveness.lastHeartbeat(t.holderKey(d.group))
+	if heartbeat == 0 {
+		d.awaitHeartbeat()
+	}
+	return heartbeat != 0
 }
 
 // hasMissedHeartbeats reports whether a candidate that sends heartbeats has not been heard for three of them.

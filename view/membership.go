@@ -253,12 +253,12 @@ func (f *recordApplier) applyJoin(d *journal.Join) judgement {
 	f.describeCandidate(k, d)
 
 	// Rule ObserversSilent depends on the set of candidates that report health.
-	f.groupNeedsEvaluation = isAlertActive(f.group.Alerts, alertObserversSilent) ||
+	f.groupNeedsEvaluation = f.group.areObserversSilent() ||
 		reportedHealth != k.reportsHealth()
 	f.group.addCandidate(k)
 	f.noteTick(k, d)
 	for _, name := range k.Components {
-		f.reopen(f.group.Components[name])
+		f.reopenFor(f.group.Components[name], k)
 	}
 	f.queueComponentsOfCandidate(k)
 	return f.appliedResult()
@@ -373,6 +373,7 @@ func (f *recordApplier) noteLeave(k *Candidate, reason string) {
 			f.noteOvertakenStop(c, last)
 		}
 		f.noteGoodbye(c, reason)
+		f.noteFailedVisit(c, reason)
 	}
 }
 
@@ -417,7 +418,7 @@ func (f *recordApplier) applyHealthRun(d *journal.Health) judgement {
 	}
 
 	// If the report ends a silence, the group's rules have to run again.
-	f.groupNeedsEvaluation = k.Silent != nil || isAlertActive(f.group.Alerts, alertObserversSilent)
+	f.groupNeedsEvaluation = k.Silent != nil || f.group.areObserversSilent()
 	f.isRoutine = !f.groupNeedsEvaluation && !k.Reported.IsZero()
 	if f.group.queue.allSilent { // a newcomer's first report ends the silence of all
 		f.view.queue.add(f.group, nil)
@@ -573,7 +574,7 @@ func (f *recordApplier) noteHealthPassed(k *Candidate) {
 			t.Sole = false
 		}
 		if passes {
-			t.Held = 0
+			t.endHold()
 		}
 	}
 }

@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -32,6 +33,7 @@ func (f *recordApplier) applyObservation(d *journal.Watch) judgement {
 	f.applyWorkload(d.Workload)
 	f.applyLockNote(d)
 	switch kind := f.kindUnderItsRules(d); {
+	case !f.takesNote(d):
 	case d.Absence != nil && f.role == journal.RoleProjector && f.group.has(feature.Availability):
 		f.applyAbsence(d.Absence)
 	case kind == watchkind.Content:
@@ -62,6 +64,12 @@ func (f *recordApplier) observeContent(d *journal.Watch) judgement {
 	spec, t := f.group.target(f.component, d.Target)
 	if t == nil || t.Retired {
 		return f.appliedWithoutVersionBump() // this target does not show this component
+	}
+
+	// A service may leave out the fence. If it has seen the right entry, it then adds nothing to journald's own watch.
+	isBare := d.Sequence == 0 && !f.isOwnObservation() && !spec.Guarded && !spec.Observe && f.group.has(feature.BareWatches)
+	if isBare && f.component.Intent != nil && f.component.Intent.Shown(d.Entry) {
+		return f.appliedWithoutVersionBump()
 	}
 
 	// Skip observations that are not newer than the known content. The expiry
@@ -473,4 +481,9 @@ func (f *recordApplier) adoptLeader(t *Target, d *journal.Watch, isOpenSession b
 	t.Shows = c.Intent.Leader
 	t.Attempts = 0
 	t.markInSync(f.view.time)
+}
+
+// isOwnObservation reports whether the active instance has sent a watch. That always states the fence which it has seen.
+func (f *recordApplier) isOwnObservation() bool {
+	return strings.HasPrefix(f.record.Event.Source, journal.RoleObserver.Source(f.view.actingInstance+"/"))
 }

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // ObservedLock is the last known state of an election lock, such as a
@@ -181,42 +179,4 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c.Term.mutableNotes().Continues, c.Term.Notes.RecordedAt = old.Epoch, f.view.time
 	c.Term.Notes.Wait = old.notes().Wait
 	c.Terms[len(c.Terms)-1] = timestampOf(old.Since)
-}
-
-// describeLockMismatch describes the difference between a component's term and
-// its observed lock. The text is empty until it has lasted for driftTimeout.
-func (d *decider) describeLockMismatch() (text string, differs bool) {
-	c, l := d.component, d.component.observedLock()
-	if l == nil {
-		return "", d.awaitsForgottenLock()
-	}
-	if l.matchesTermHolder(c) {
-		return "", false
-	}
-
-	// The lock and the term have disagreed since the later of their last
-	// changes.
-	since := maxTime(l.Since, c.LeaderlessSince)
-	holder, leader := "nobody", "nobody"
-	if l.Holder != nil {
-		holder = l.Holder.Candidate
-	}
-	if c.Term != nil && !c.Term.Released {
-		leader, since = c.Term.Candidate, maxTime(since, c.Term.Since)
-	}
-
-	// While an observer is interrupted, the lock's state may be out of date.
-	if len(d.group.Unobserved) > 0 || !d.deadlinePassed(since.Add(driftTimeout)) {
-		return "", true
-	}
-	return fmt.Sprintf("%s holds the lock in %s, but the service has published %s as its leader",
-		holder, l.Observer, leader), true
-}
-
-// awaitsForgottenLock reports whether the alert PublishedDrift may be about a lock that a
-// takeover has forgotten, and that its observer has yet to report again.
-func (d *decider) awaitsForgottenLock() bool {
-	g := d.group
-	return g.has(feature.SignsOfLife) && g.Policy.Election != policy.Managed &&
-		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.ResumedAt.Add(driftTimeout))
 }

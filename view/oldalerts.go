@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -10,8 +11,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// This file has the alerts for outages up to version 8 of the rules, in which each had its own clock
-// and its own end. A journal needs them until its upgrade is finished, and verify needs them for good.
+// This file has the alerts for outages up to version 8 of the rules, in which each had its own clock and its own
+// end, and what they did to elections up to version 9. A journal needs that until its upgrade is finished, and verify needs it for good.
 
 const somebodyLeads = "there is a leader, or none is needed"
 
@@ -240,4 +241,97 @@ func (g *Group) silenceAfterRestore(c *Component, live Liveness) *journal.Watch 
 		return nil // the alert is about to end
 	}
 	return &journal.Watch{Target: silenceObserver, Gap: true, Since: last.Until, Reason: c.Term.Candidate + hasBeenSilent}
+}
+
+// noteRecoveredLeader takes what only the heartbeats have shown: that a silent or lapsed leader is back.
+func (f *recordApplier) noteRecoveredLeader(d *journal.Clear) {
+	c, t := f.component, f.component.Term
+	isHeard, isRenewed := d.Led, d.Led
+	if !f.group.has(feature.WantedLeaders) {
+		isHeard, isRenewed = d.Name == alertLeaderSilent, t != nil && f.showedWork(d)
+	}
+	if isHeard {
+		c.noteHeard(f.view.time)
+	}
+	if isRenewed && t != nil && t.HasLapsed() && !t.Released && !c.HasEnded() {
+		f.beginWork(c, f.view.time)
+	}
+}
+
+// takeFactsOfAlert records the silence or the lapse that an alert states. Rule Facts has notes for that.
+func (f *recordApplier) takeFactsOfAlert(d *journal.Alert) {
+	c := f.component
+	if d.Name == alertLeaderSilent && f.group.has(feature.SignsOfLife) {
+		f.noteSilent(d.Proven)
+	}
+	if d.Name == alertGrantedUnconfirmed {
+		f.group.noteOverdue(c)
+	}
+	if !d.Renewed.IsZero() && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
+		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
+		c.Term.mutableNotes().Lapsed = true
+		c.mutableHandover().Vacancy = &Vacancy{
+			End: cmp.Or(d.End, journal.EndLapsed), RecordedAt: f.view.time,
+			StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
+		}
+	}
+}
+
+// stateLapse makes the alert NoLeader state the end of the open term's lease, if it must. It returns the start of the gap.
+func (d *decider) stateLapse(alert *journal.Alert, since time.Time) time.Time {
+	g, t := d.group, d.component.Term
+	if t == nil || t.Stopped != 0 || g.Policy.Election != policy.Managed || !d.isLapseDue() {
+		return since
+	}
+	expired := since
+	if g.has(feature.Failures) {
+		expired = d.leaseExpiredSince()
+	}
+	alert.Renewed = d.lastRenewal(expired)
+	alert.Proven, alert.End = d.dateLapse(alert.Renewed)
+	return minTime(since, cmp.Or(alert.Proven, alert.Renewed))
+}
+
+// heedsNoLeaderAlert reports whether that alert is open, under rules by which an election reads it.
+func (g *Group) heedsNoLeaderAlert(c *Component) bool {
+	return !g.has(feature.PassiveAlerts) && isAlertActive(c.Alerts, alertNoLeader)
+}
+
+// heedsLossPage is the same for any page for the lack of a leader.
+func (g *Group) heedsLossPage(c *Component) bool {
+	return !g.has(feature.PassiveAlerts) && c.lossPage() != nil
+}
+
+// SilenceNote returns the note that begins or ends the silence of a component's leader, or nil. Up to version 9 of the
+// rules it is due if no page does that. Afterwards [View.Decide] returns all such notes.
+func (g *Group) SilenceNote(c *Component, now time.Time, live Liveness) *journal.Watch {
+	switch {
+	case g.has(feature.PassiveAlerts):
+		return nil
+	case !g.has(feature.WantedLeaders):
+		return g.silenceAfterRestore(c, live)
+	}
+	d := decider{group: g, component: c, now: now, liveness: live, delay: time.Duration(staleAfter(g))}
+	note := d.silenceNote()
+	if note == nil || (note.Until.IsZero() && c.OpenInterruption() != nil) {
+		return nil
+	}
+	if d.pageSilentLeader(); d.decidedEvents != nil {
+		return nil
+	}
+	return note
+}
+
+// noteOverdue makes the open term's time without an address count as downtime (rule GrantedUnconfirmed).
+func (g *Group) noteOverdue(c *Component) {
+	if t := c.Term; t != nil && t.Stopped == 0 && g.worksFromGrant() && g.has(feature.FactualAlerts) {
+		c.mutableHandover().Overdue = t.Epoch
+	}
+}
+
+// addYieldBlockedAlert raises that alert together with a hold, without any delay.
+func (d *decider) addYieldBlockedAlert(reason string) {
+	if !isAlertActive(d.component.Alerts, alertYieldBlocked) {
+		d.decidedEvents = append(d.decidedEvents, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
+	}
 }

@@ -69,3 +69,14 @@ func (f *recordApplier) kindUnderItsRules(d *journal.Watch) watchkind.Kind {
 		return kind
 	}
 }
+
+// assumeTermFacts gives the open term the notes that rule Facts reads in place of what alerts change.
+func (c *Component) assumeTermFacts() {
+	t, s := c.Term, c.handoverState().Failures
+	if t != nil && t.Held != 0 {
+		t.mutableNotes().IsKept = true
+	}
+	if t != nil && s != nil && s.Epoch == t.Epoch {
+		t.mutableNotes().HasFailed = true
+	}
+}

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -48,7 +47,7 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) judgement {
 // transferRejection returns the reason for which a new transfer is rejected, or
 // "". If to is empty, it is a transfer to the best candidate.
 func (g *Group) transferRejection(c *Component, to string, force bool, now time.Time) string {
-	if !g.Paused && c.Term != nil && c.Term.Yield != nil && !isAlertActive(c.Alerts, alertYieldIgnored) {
+	if !g.Paused && c.Term != nil && c.Term.Yield != nil && !c.isYieldIgnored() {
 		return "the holder has been told to yield already"
 	}
 	return g.transferObstacle(c, to, force, now)
@@ -337,125 +336,8 @@ func (f *recordApplier) applyHold(d *journal.Hold) judgement {
 	if f.seen != 0 && t.Held > f.seen {
 		return f.duplicateResult()
 	}
-	t.Held = f.record.Sequence
-	return f.appliedResult()
-}
-
-// alerts returns the list of alerts of the component, or of the group if there
-// is no component.
-func (f *recordApplier) alerts() *[]Alert {
-	if f.component != nil {
-		return &f.component.Alerts
-	}
-	return &f.group.Alerts
-}
-
-// applyAlert applies a decision to raise an alert.
-func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
-	if why := f.voidReason(&d.Decision); why != "" {
-		return f.result(Void, why)
-	}
-	list := f.alerts()
-	if isAlertActive(*list, d.Name) {
-		return f.duplicateResult()
-	}
-
-	// The alert YieldBlocked accompanies the decision to keep an unhealthy
-	// leader (a hold), and is void without it.
-	c := f.component
-	if d.Name == alertYieldBlocked && c != nil && (c.Term == nil || c.Term.Held == 0) {
-		return f.result(Void, "nobody holds on to a term: the hold decided with it had no force")
-	}
-	if d.Name == alertYieldIgnored && c != nil {
-		c.exemptIgnoredYieldFromRateLimit()
-	}
-	if d.Name == alertLeaderSilent && c != nil && f.group.has(feature.SignsOfLife) {
-		f.noteSilent(d.Proven)
-	}
-	if d.Name == alertTwoHolders && c != nil && f.group.has(feature.TwoHolders) {
-		c.beginDispute(d, f.view.time)
-	}
-	if d.Name == alertGrantedUnconfirmed && c != nil {
-		f.group.noteOverdue(c)
-	}
-	if !d.Renewed.IsZero() && c != nil && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
-		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
-		c.Term.mutableNotes().Lapsed = true
-		c.mutableHandover().Vacancy = &Vacancy{
-			End: cmp.Or(d.End, journal.EndLapsed), RecordedAt: f.view.time,
-			StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
-		}
-	}
-
-	*list = append(*list, Alert{
-		Name:     d.Name,
-		Subject:  d.Subject,
-		Reason:   d.Reason,
-		Sequence: f.record.Sequence,
-		Since:    f.view.time,
-	})
-	if c == nil {
-		f.allComponentsNeedEvaluation = true // the rules of every component read the group's alerts
+	if t.Held = f.record.Sequence; f.group.has(feature.PassiveAlerts) {
+		t.mutableNotes().IsKept = true
 	}
 	return f.appliedResult()
 }
-
-// applyClearAlert applies a decision to end an alert.
-func (f *recordApplier) applyClearAlert(d *journal.Clear) judgement {
-	if why := f.voidReason(&d.Decision); why != "" {
-		return f.result(Void, why)
-	}
-	list := f.alerts()
-	if !isAlertActive(*list, d.Name) {
-		return f.duplicateResult()
-	}
-
-	*list = slices.DeleteFunc(*list, func(a Alert) bool { return a.Name == d.Name })
-	if f.component == nil {
-		f.allComponentsNeedEvaluation = true
-	} else {
-		f.component.resetStateBehindAlert(d.Name, f.view.time)
-		f.noteRecoveredLeader(d)
-		f.endAbandonedLoop(d)
-	}
-	return f.appliedResult()
-}
-
-// noteRecoveredLeader takes what only the heartbeats have shown: that a silent or lapsed leader is back.
-func (f *recordApplier) noteRecoveredLeader(d *journal.Clear) {
-	c, t := f.component, f.component.Term
-	isHeard, isRenewed := d.Led, d.Led
-	if !f.group.has(feature.WantedLeaders) {
-		isHeard, isRenewed = d.Name == alertLeaderSilent, t != nil && f.showedWork(d)
-	}
-	if isHeard {
-		c.noteHeard(f.view.time)
-	}
-	if isRenewed && t != nil && t.HasLapsed() && !t.Released && !c.HasEnded() {
-		f.beginWork(c, f.view.time)
-	}
-}
-
-// resetStateBehindAlert resets the state that has led to an alert, when the
-// alert is cleared. PublishedDrift takes three drifts, so each target keeps its
-// last two, and one more can raise the alert again.
-func (c *Component) resetStateBehindAlert(alert string, now time.Time) {
-	switch {
-	case alert == alertTwoHolders:
-		c.endDispute(now)
-	case alert == alertPublishedDrift:
-		for _, t := range c.Targets {
-			t.Drifts = keepNewest(t.Drifts, driftAlertThreshold-1)
-		}
-	case alert == alertYieldBlocked && c.Term != nil:
-		c.Term.Held = 0
-	}
-}
-
-// isAlertActive reports whether the list has an alert with this name.
-func isAlertActive(list []Alert, name string) bool {
-	return slices.ContainsFunc(list, func(a Alert) bool { return a.Name == name })
-}
-
-// String returns the alert's name and reason.
-func (a Alert) String() string { return fmt.Sprintf("%s: %s", a.Name, a.Reason) }

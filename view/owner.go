@@ -1,8 +1,6 @@
 package view
 
 import (
-	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
@@ -65,18 +63,6 @@ func (t *Target) adopt(c *Component, now time.Time) {
 		t.Pushed, t.Shows, t.Due, t.Foreign = c.Intent.Sequence, nil, false, t.Entry != nil
 		t.markInSync(now)
 	}
-}
-
-// showsLeaderOfOtherJournal reports whether clients find a leader that may be long
-// gone, while this journal has none whose refused write would raise the alert.
-func (t *Target) showsLeaderOfOtherJournal(c *Component) bool {
-	return t.OtherJournal() != "" && t.Entry != nil && c.Leader() == nil
-}
-
-func (t *Target) describeOtherJournal(group, target string) string {
-	return fmt.Sprintf("%s belongs to journal %s and shows %s, while this journal has no leader; "+
-		"remove the target here, or let the next leader take it over with %s",
-		target, truncate(t.Owner), truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate)), suggest("journald adopt", group))
 }
 
 // retire keeps only what the next write needs (rule Retirement).

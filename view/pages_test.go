@@ -14,6 +14,7 @@ import (
 const (
 	aReports   = "join a heartbeats=true; grant a S1; confirm; wait 5m; "
 	aStops     = "revoke shutdown; leave a; "
+	aFinishes  = aReports + "revoke finished; leave a; "
 	bReports   = "join b heartbeats=true; grant b S$sequence; confirm; "
 	aIsSeen    = "grant a S$sequence by=observer/o; confirm by=observer/o; "
 	isOptional = "policy optional=w*; "
@@ -53,6 +54,12 @@ func TestWanted(t *testing.T) {
 		{"until somebody joins", aReports + "withdraw ends=true; " + aStops + "wait 1h; join b; wait 29s | wait 1s", "down | down NoLeader"},
 		{"a standby outranks finished", aReports + "join b heartbeats=true; revoke finished; wait 30s", "down NoLeader"},
 		{"the one that has finished does not", aReports + "revoke finished; wait 1h", "not-wanted"},
+		{"a standby's visit", aFinishes + "join b heartbeats=true; leave b; wait 1h", "not-wanted"},
+		{"after the election has ended", aFinishes + "wait 1m | join b heartbeats=true | leave b; wait 1h", "not-wanted | down | not-wanted"},
+		{"one that stays", aFinishes + "join b heartbeats=true; wait 30s | leave b", "down NoLeader | not-wanted"},
+		{"the last holder is back", aFinishes + "join a heartbeats=true; wait 30s", "down NoLeader"},
+		{"a visitor that fails", aFinishes + "join b heartbeats=true; leave b failed; wait 30s", "down NoLeader"},
+		{"or promises no signs of life", aFinishes + "join b; wait 30s", "down NoLeader"},
 		{"nor does the agent of a mutex", "join b heartbeats=true; " + aIsSeen + "revoke end=finished by=observer/o; wait 1h", "not-wanted"},
 		{"optional", isOptional + aReports + aStops + "wait 8h", "not-wanted"},
 		{"only if the pattern fits", "policy optional=x*; " + aReports + aStops + "wait 30s", "down NoLeader"},
@@ -102,6 +109,9 @@ func TestPages(t *testing.T) {
 	lives := func(n int, length, end string) string {
 		return strings.Repeat(bReports+"wait "+length+"; revoke "+end+"; leave b; wait 2s; decide; ", n)
 	}
+	turns := func(n int, gap string) string {
+		return strings.Repeat(strings.ReplaceAll("grant a S$sequence; END grant b S$sequence; END", "END", "confirm; wait 12s; revoke lost; "+gap+"; "), n)
+	}
 	var rollout strings.Builder
 	for _, step := range []string{"join X; ", "grant X X; confirm; wait 8s; revoke lost; leave X; decide; "} {
 		for _, name := range "cdefghij" {
@@ -112,6 +122,7 @@ func TestPages(t *testing.T) {
 		stall  = goesBlind + "wait 7s; decide; watch in= gap=true since=@-7s until=@0s; wait 20s; "
 		lapses = "revoke expired end=lapsed lease.renewed=@-60s by=observer/o; "
 		sick   = "policy; " + aReports + "health a fail; decide; "
+		aAndB  = "join a heartbeats=true; join b heartbeats=true; "
 		isBack = "watch in= gap=true since=@-90s until=@0s; "
 	)
 	requireStates(t, []decisionCase{
@@ -128,6 +139,11 @@ func TestPages(t *testing.T) {
 		{"a minute of work ends the loop", lives(3, "15s", "failed") + bReports + "wait 59s | wait 1s", "led NoLeader | led"},
 		{"a restart by hand does not", lives(3, "15s", "failed") + lives(1, "20s", "shutdown") + bReports, "led NoLeader"},
 		{"a crash may show only after its lease", strings.Repeat(aIsSeen+"wait 63s; "+lapses, 4) + "wait 2s |" + aIsSeen + "wait 119s | wait 1s", "down NoLeader | led NoLeader | led"},
+		{"failbacks between running processes", aAndB + turns(10, "wait 1s"), "down"},
+		{"until their gaps add up", aAndB + turns(3, "wait 5s") + "|" + turns(1, "wait 5s"), "down | down NoLeader"},
+		{"or one reports a failure", aAndB + turns(3, "") + "grant a S1; confirm; revoke failed", "down NoLeader"},
+		{"or has restarted", aAndB + turns(3, "") + "join a incarnation=i2; " + turns(1, ""), "down NoLeader"},
+		{"or may have, since it never joins", turns(4, ""), "down NoLeader"},
 		{"a rollout", rollout.String() + bReports, "led"},
 		{"deployments in a row", lives(9, "15s", "shutdown") + bReports, "led"},
 
@@ -210,7 +226,8 @@ func TestTrialDoesNotEndWhileJournaldIsAway(t *testing.T) {
 	s := playScript(t, "policy managed; join a; "+strings.Repeat("decide; confirm; wait 15s; release failed; ", 4)+"decide; confirm; wait 2m")
 	s.Live.Since = s.Now
 	require.Contains(t, s.state(t), "NoLeader")
-	require.NoError(t, s.Play("wait 15s"))
+	s.Live.LastHeartbeat = nil
+	require.NoError(t, s.Play("wait 15s; decide"))
 	require.NotContains(t, s.state(t), "NoLeader")
 }
 

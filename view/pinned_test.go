@@ -248,19 +248,19 @@ func (d dice) choose(text string) string {
 	return before + choice + d.choose(after)
 }
 
-// hashGeneratedJournal plays a journal in whose middle an instance takes over, perhaps with newer rules.
-func hashGeneratedJournal(t *testing.T, name string) string {
+// generatedStep is a part of a generated journal.
+type generatedStep struct {
+	lines string
+	again int // how far back the record lies that is delivered once more, or -1
+}
+
+// generateSteps makes a journal in whose middle an instance takes over, perhaps with newer rules.
+func generateSteps(themeName string, first, last, seed uint64) (all []generatedStep) {
 	const steps = 24
-	var themeName string
-	var first, last, seed uint64
-	_, err := fmt.Sscanf(name, "rules %d to %d, %s %d", &first, &last, &themeName, &seed)
-	require.NoError(t, err)
-	theme, d, digest := themes[themeName], dice{rand.NewPCG(seed, 100*first+last)}, sha256.New()
+	theme, d := themes[themeName], dice{rand.NewPCG(seed, 100*first+last)}
 	if lines, isCorner := corners[themeName]; isCorner {
 		theme.start, theme.steps = lines, []string{""}
 	}
-	j := script.New(epoch, func(_ *journal.Record, result view.Result) { fmt.Fprintln(digest, result.Verdict) })
-	j.Edit = dropWording
 
 	revision := 100_000
 	for n := range steps {
@@ -279,8 +279,27 @@ func hashGeneratedJournal(t *testing.T, name string) string {
 			"SESSION", fmt.Sprint("S", n), "FORMER", fmt.Sprint("S", max(n-1-d.below(3), 0)), "RULES", strconv.FormatUint(last, 10),
 			"REVISION+1", strconv.Itoa(revision+1), "REVISION+2", strconv.Itoa(revision+2), "REVISION", strconv.Itoa(revision), "FALL", "",
 		)
-		require.NoError(t, j.Play(names.Replace(d.choose(step+"; "+anyWait+"; <decide|>"))))
-		if again := len(j.Records) - d.below(5); d.below(6) == 0 && again > 0 {
+		next := generatedStep{lines: names.Replace(d.choose(step + "; " + anyWait + "; <decide|>")), again: d.below(5)}
+		if d.below(6) != 0 {
+			next.again = -1
+		}
+		all = append(all, next)
+	}
+	return all
+}
+
+func hashGeneratedJournal(t *testing.T, name string) string {
+	var themeName string
+	var first, last, seed uint64
+	_, err := fmt.Sscanf(name, "rules %d to %d, %s %d", &first, &last, &themeName, &seed)
+	require.NoError(t, err)
+	digest := sha256.New()
+	j := script.New(epoch, func(_ *journal.Record, result view.Result) { fmt.Fprintln(digest, result.Verdict) })
+	j.Edit = dropWording
+
+	for n, step := range generateSteps(themeName, first, last, seed) {
+		require.NoError(t, j.Play(step.lines))
+		if again := len(j.Records) - step.again; step.again >= 0 && again > 0 {
 			require.NoError(t, j.Play(fmt.Sprint("again ", again)))
 		}
 		if n%3 == 0 {

@@ -68,3 +68,17 @@ func TestEditedPropertiesAreDrift(t *testing.T) {
 		require.Equal(t, properties["zone"] == "y", f.component("rest").Targets["cm"].Due, "%v", properties)
 	}
 }
+
+// rule Observation
+func TestServicesWatchWithoutASequence(t *testing.T) {
+	for lines, drifts := range map[string]int{
+		seesLeader + "by=candidate/a":    0,
+		seesLeader + "by=observer/http":  0,
+		seesOther + "by=candidate/a":     1,
+		seesLeader + "by=observer/p/k8s": 1, // somebody has removed the fence
+		seesLeader + "by=candidate/a; " + seesLeader + "by=observer/p/k8s revision=6": 1,
+		"takeover 9; " + seesLeader + "by=candidate/a":                                1,
+	} {
+		require.Equal(t, drifts, playScript(t, isShown+"push cm ok; "+lines).web().Targets["cm"].DriftTotal, lines)
+	}
+}

@@ -33,6 +33,11 @@ func (v *View) restoreDates(step *ClockStep) {
 		if g.PausedBy >= step.Sequence {
 			g.PausedTill = step.Corrected(g.PausedTill)
 		}
+		for _, m := range g.mutes() {
+			if m.Sequence >= step.Sequence {
+				m.Until = step.Corrected(m.Until)
+			}
+		}
 		for _, k := range g.Candidates {
 			if k.ExcludedBy >= step.Sequence {
 				k.ExcludedUntil = step.Corrected(k.ExcludedUntil)
@@ -74,6 +79,9 @@ func (g *Group) moveDeadlinesBack(step *ClockStep) {
 		}
 	}
 	moveOrdered(&g.PausedTill, g.PausedBy)
+	for _, m := range g.mutes() {
+		moveOrdered(&m.Until, m.Sequence)
+	}
 	for _, k := range g.Candidates {
 		moveOrdered(&k.ExcludedUntil, k.ExcludedBy)
 	}

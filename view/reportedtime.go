@@ -194,3 +194,8 @@ func OccurredAt(r *journal.Record) time.Time {
 
 // FromObserver reports whether an observer records the component's terms.
 func (c *Component) FromObserver() bool { return c.Handover != nil && c.Handover.FromObserver }
+
+// lateReportsWithin is the time in which the rest of a series of late reports
+// arrives. An alert that the first of them, or journald's own absence, makes overdue
+// waits for that long.
+const lateReportsWithin = 2 * time.Second

@@ -82,13 +82,16 @@ func TestRestoreRevivesNoLeader(t *testing.T) {
 		"released":                         {"release", "", view.Down},
 		"left":                             {"leave a", "", view.Down},
 	} {
-		t.Run(name, func(t *testing.T) {
-			s := restored(t, aLeads+c.backup, c.news)
-			s.note(s.silenceNote())
-			state, _ := s.group().Availability(s.web())
-			require.Equal(t, c.want, state)
-			require.Nil(t, s.silenceNote())
-		})
+		for _, rules := range []string{"takeover 9; ", ""} {
+			t.Run(rules+name, func(t *testing.T) {
+				s := restored(t, rules+aLeads+c.backup, c.news)
+				s.note(s.silenceNote())
+				require.NoError(t, s.Play("decide"))
+				state, _ := s.group().Availability(s.web())
+				require.Equal(t, c.want, state)
+				require.Nil(t, s.silenceNote())
+			})
+		}
 	}
 }
 
@@ -101,7 +104,7 @@ func TestRestoreSendsNoAllClearForASilentLeader(t *testing.T) {
 
 func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
 	for _, news := range []string{"health a pass; decide", "grant b S2; confirm; decide"} {
-		s := restored(t, aLeads+aFallsSilent, "")
+		s := restored(t, "takeover 9; "+aLeads+aFallsSilent, "")
 		note := s.silenceNote()
 		s.note(note)
 		require.Zero(t, s.group().ObservedDuration(s.web(), view.Period{Since: epoch, Until: s.Now}), "time that counts as led")

@@ -24,7 +24,7 @@ import (
 // know. A later version may decide differently and keep more facts. But before it gives a
 // record another effect on the group's version or on the standing of a candidate, it must
 // call departFromReleasedRules, which TestReleasedClientsAgree checks.
-const Rules = 9
+const Rules = 10
 
 // has reports whether the current part of the journal was written under rules with a feature.
 func (g *Group) has(f feature.Feature) bool { return f.In(g.rulesVersion) }
@@ -39,6 +39,7 @@ func (v *View) setRulesVersion(version int, takeover *journal.Record, before tim
 	}
 	beginsTermOrder := feature.TermOrder.In(version) && !feature.TermOrder.In(v.rulesVersion)
 	beginsSignsOfLife := feature.SignsOfLife.In(version) && !feature.SignsOfLife.In(v.rulesVersion)
+	beginsPassiveAlerts := feature.PassiveAlerts.In(version) && !feature.PassiveAlerts.In(v.rulesVersion)
 	if feature.WantedLeaders.In(version) && !feature.WantedLeaders.In(v.rulesVersion) {
 		v.assumeDemands(before)
 	}
@@ -59,6 +60,9 @@ func (v *View) setRulesVersion(version int, takeover *journal.Record, before tim
 			}
 			if beginsSignsOfLife {
 				g.assumeSilence(c)
+			}
+			if beginsPassiveAlerts {
+				c.assumeTermFacts()
 			}
 		}
 		v.RequeueGroup(g.Name)

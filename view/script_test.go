@@ -48,7 +48,7 @@ func (s scripted) decide(t *testing.T) string {
 		case *journal.Clear:
 			detail = d.Name
 		}
-		if kind := r.Event.Data.Kind(); (kind != "alert" && kind != "clear") || strings.HasPrefix(detail, "Yield") {
+		if kind := r.Event.Data.Kind(); (kind != "alert" && kind != "clear" && kind != "watch") || strings.HasPrefix(detail, "Yield") {
 			all = append(all, strings.TrimSpace(kind+" "+detail))
 		}
 	}

@@ -66,5 +66,11 @@ func (d *decider) healthierSuccessor() string {
 func (d *decider) hasHolderFailedLast() bool {
 	t := d.component.Term
 	k := d.group.Candidates[t.Candidate]
-	return t.Held != 0 && k != nil && k.Silent != nil && k.lastHealthRunFailed && d.group.has(feature.SharedFaults)
+	return (t.Held != 0 || t.notes().IsKept) && k != nil && k.Silent != nil && k.lastHealthRunFailed && d.group.has(feature.SharedFaults)
+}
+
+func (t *Term) endHold() {
+	if t.Held = 0; t.Notes != nil {
+		t.Notes.IsKept = false
+	}
 }

@@ -1,11 +1,9 @@
 package view
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -75,46 +73,6 @@ func compareByName(a, b *Candidate) int {
 // its health.
 func (k *Candidate) reportsHealth() bool { return k.Joined != 0 && !k.Reported.IsZero() }
 
-func (g *Group) isExpectedToReport(k *Candidate) bool {
-	isAbsent := k.Absence != nil || (k.Silent != nil && g.has(feature.Availability)) // the note of its absence comes later
-	return k.reportsHealth() && (!isAbsent || (k.IsMember() && g.isMissed(k)))
-}
-
-// updateAllSilentAlert raises or clears the alert ObserversSilent, for
-// candidates that became silent at the same time. Then the cause is probably
-// the network.
-func (d *decider) updateAllSilentAlert() {
-	if d.group.areAllSilent(d.group.isExpectedToReport) && !d.hasSilentOneReturned() {
-		d.raiseAlert(alertObserversSilent, 0, func() string {
-			if d.group.has(feature.FactualAlerts) {
-				return fmt.Sprintf("no candidate with health checks has sent a heartbeat or report for %s; check them and the network",
-					time.Duration(d.group.Policy.Health.StaleAfter))
-			}
-			n, spread := d.group.timeBetweenFirstAndLastSilence(d.group.isExpectedToReport)
-			return fmt.Sprintf("all %d agents went silent within %s, as by a common cause", n, spread)
-		})
-		return
-	}
-	d.clearAlert(alertObserversSilent, "not all agents are silent, or not since the same time", 0)
-}
-
-// hasSilentOneReturned reports whether a candidate is alive, although no health report has ended its
-// silence. Ending the alert takes a sign of life, and raising it takes this instance's own finding.
-func (d *decider) hasSilentOneReturned() bool {
-	if !d.group.has(feature.SignsOfLife) {
-		return false
-	}
-	raised := alertSequence(d.group.Alerts, alertObserversSilent)
-	for _, k := range d.group.Candidates {
-		switch h := k.holderKey(d.group); {
-		case !k.reportsHealth():
-		case raised == 0 && !d.isSilent(h), raised != 0 && d.wasHeardSince(h, raised):
-			return true
-		}
-	}
-	return false
-}
-
 // areAllSilent reports whether at least two candidates report health, and all
 // of them fell silent within one staleAfter period of each other.
 func (g *Group) areAllSilent(reports func(*Candidate) bool) bool {
@@ -155,33 +113,4 @@ func (g *Group) timeBetweenFirstAndLastSilence(reports func(*Candidate) bool) (n
 		first, last = minTime(first, k.Silent.Since), maxTime(last, k.Silent.Since)
 	}
 	return n, last.Sub(first)
-}
-
-// updateAgentAlert raises or clears an alert for a leader whose health reports have
-// stopped. A leader with unknown health is not considered unhealthy.
-func (d *decider) updateAgentAlert(name string) {
-	var leader *Candidate
-	if d.component.Term != nil {
-		leader = d.group.Candidates[d.component.Term.Candidate]
-	}
-
-	hasLeft := leader != nil && leader.Left != 0 && d.group.has(feature.CautiousSilence)
-	if leader == nil || leader.Silent == nil || hasLeft {
-		d.clearAlert(name, "the leader's agent was heard again, or it leads no more", 0)
-		return
-	}
-	if isAlertActive(d.group.Alerts, alertObserversSilent) {
-		d.clearAlert(name, "all agents are silent, as by a common cause", 0)
-		return
-	}
-
-	d.raiseAlert(name, leader.Silent.Sequence, func() string {
-		// Prefer the time of the last heartbeat. An instance that has just
-		// taken over doesn't know it, and uses the time of the record.
-		since := leader.Silent.Since
-		if heard, ok := d.liveness.Stale[leader.holderKey(d.group)]; ok {
-			since = minTime(since, heard)
-		}
-		return leader.Name + "'s agent has been silent since " + formatTime(since)
-	})
 }

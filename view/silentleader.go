@@ -13,7 +13,7 @@ import (
 // A leader whose regular signs of life have stopped may be dead, or only cut off. So it keeps
 // its term and its address, but who leads is not known from its last sign on (rule LeaderSilent).
 //
-// The alert's records, or notes, begin and end that time. A record `stale` could not, because for
+// Notes begin and end that time. A record `stale` could not, because for
 // released clients only a health report ends one, and many leaders have no checks.
 
 // silenceObserver names the interruptions that the silence of a leader causes.
@@ -46,12 +46,12 @@ func (f *recordApplier) noteRepeatedGrant(earlier *claim) {
 	if !f.group.has(feature.SignsOfLife) {
 		return
 	}
-	t, now, staleAfter := f.component.Term, f.view.time, time.Duration(f.group.Policy.Health.StaleAfter)
+	t, now, limit := f.component.Term, f.view.time, time.Duration(f.group.Policy.Health.StaleAfter)
 	t.mutableNotes().RepeatedBy = f.record.Sequence
-	if earlier != nil && now.Sub(earlier.Heard.time()) < staleAfter && now.Sub(t.recordedAt()) >= staleAfter/10 {
+	if earlier != nil && now.Sub(earlier.Heard.time()) < limit && now.Sub(t.recordedAt()) >= limit/10 {
 		t.Notes.IsRepeated = true
 	}
-	if isAlertActive(f.group.Alerts, alertObserversSilent) {
+	if f.group.areObserversSilent() {
 		f.view.queue.add(f.group, nil)
 	}
 }
@@ -84,6 +84,11 @@ func (g *Group) isSeenInLock(c *Component) bool {
 		t := c.Targets[spec.Name]
 		return t != nil && ((spec.Guarded && t.Holder != "") || (spec.Observe && (&ObservedLock{Holder: t.Entry}).matchesTermHolder(c)))
 	})
+}
+
+// IsKnownOnlyByHeartbeats reports whether nothing else shows that the holder of an external election's open term still runs.
+func (g *Group) IsKnownOnlyByHeartbeats(c *Component) bool {
+	return g.Policy.Election != policy.Managed && !c.Term.IsRepeated() && !g.isSeenInLock(c)
 }
 
 // lastSeenInLock returns the time until which an observer may have seen the leader renew its lock, or zero.
@@ -178,7 +183,7 @@ func (l Liveness) listensSince() time.Time { return maxTime(l.ResumedAt, l.Since
 // signBeforeListening returns the last sign of an external leader that has not been heard since then, or zero.
 func (d *decider) signBeforeListening() time.Time {
 	g, live := d.group, &d.liveness
-	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.listensSince()) > 2*time.Duration(staleAfter(g)) {
+	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.listensSince()) > 2*time.Duration(g.Policy.Health.StaleAfter) {
 		return time.Time{}
 	}
 	sign := g.LastRepeat(d.component)
@@ -202,37 +207,46 @@ func (d *decider) hasStayedSilent() bool {
 	return !sign.IsZero() && d.deadlinePassed(maxTime(sign.Add(time.Duration(p.Health.StaleAfter)), grace))
 }
 
-// workloadReadWithin is the time in which a silence is noted, and an observer then reads the workload.
-const workloadReadWithin = 15 * time.Second
-
-// pageSilentLeader keeps the page for a wanted leader whose signs of life have stopped.
-func (d *decider) pageSilentLeader() {
-	c := d.component
-	if d.keepPage(alertLeaderSilent) || !d.isLeaderSilent() || !d.isWanted() || (c.lossPage() != nil && c.IsSilent()) {
+// noteSignsOfLife records what only the heartbeats show: that a leader has lapsed or fallen silent, or is back (rule Facts).
+// Such a note is never void, and leaves the group's version alone, since released clients know it as the projector's.
+func (d *decider) noteSignsOfLife() {
+	t := d.component.Term
+	if t == nil {
 		return
 	}
-	if w := c.Workload(); w.Name == "" || w.Epoch == c.Epoch || d.hasLasted(d.lastSign().Add(workloadReadWithin)) {
-		d.raiseLeaderSilentAlert()
+	if note := cmp.Or(d.lapseNote(), d.renewalNote(), d.silenceNote()); note != nil {
+		note.Target, note.Gap, note.Follows = silenceObserver, true, cmp.Or(t.notes().NotedBy, t.Epoch)
+		d.decidedEvents = []journal.Data{note}
 	}
 }
 
-// SilenceNote returns the note that begins or ends the silence of a component's leader, or nil. It is due if no page
-// does that, because none is wanted or one stays open, and if the lost time of a restore has interrupted the silence.
-func (g *Group) SilenceNote(c *Component, now time.Time, live Liveness) *journal.Watch {
-	if !g.has(feature.WantedLeaders) {
-		return g.silenceAfterRestore(c, live)
+// takesNote reports whether a watch counts. One of these notes does not if another has overtaken it, or if it is delivered again.
+func (f *recordApplier) takesNote(d *journal.Watch) bool {
+	if d.Follows == 0 || f.role != journal.RoleProjector || !f.group.has(feature.PassiveAlerts) {
+		return true
 	}
-	d, t := decider{group: g, component: c, now: now, liveness: live, delay: time.Duration(staleAfter(g))}, c.Term
-	isSilent := d.isLeaderSilent()
-	if !g.isLed(c) || (isSilent && c.OpenInterruption() != nil) || (!isSilent && t.notes().SilencedBy == 0) {
+	c := f.component
+	if c == nil || c.Term == nil || d.Follows != cmp.Or(c.Term.notes().NotedBy, c.Epoch) {
+		return false
+	}
+	c.Term.mutableNotes().NotedBy = f.record.Sequence
+	return true
+}
+
+// silenceNote returns the note that begins or ends the silence of the leader, or nil.
+// It is due again if the lost time of a restore has interrupted the silence.
+func (d *decider) silenceNote() *journal.Watch {
+	g, c, t := d.group, d.component, d.component.Term
+	if !g.isLed(c) {
 		return nil
 	}
-	if d.pageSilentLeader(); d.decidedEvents != nil {
+	isSilent, isNoted := d.isLeaderSilent(), t.notes().SilencedBy != 0
+	if isSilent == isNoted && (!isSilent || c.OpenInterruption() != nil) {
 		return nil
 	}
 	note := &journal.Watch{Target: silenceObserver, Gap: true, Sequence: t.Epoch, Reason: t.Candidate + hasBeenSilent}
-	if note.Since = minTime(maxTime(d.lastSign(), g.lastSeenInLock(c)), now); !isSilent {
-		note.Until = now
+	if note.Since = minTime(maxTime(d.lastSign(), g.lastSeenInLock(c)), d.now); !isSilent {
+		note.Until = d.now
 	}
 	return note
 }
@@ -243,6 +257,9 @@ func (f *recordApplier) applySilenceNote(d *journal.Watch) {
 	case c.Term == nil || c.Term.Epoch != d.Sequence:
 	case d.Until.IsZero():
 		f.noteSilent(d.Since)
+	case f.group.has(feature.PassiveAlerts) && f.group.mayResume(c):
+		f.beginWork(c, f.view.time)
+		fallthrough
 	default:
 		c.noteHeard(f.view.time)
 	}
@@ -265,30 +282,6 @@ func (c *Component) noteHeard(at time.Time) {
 func (d *decider) hasLeaseRunOut() bool {
 	end := d.leaseExpiredSince()
 	return !end.IsZero() && !end.After(d.now)
-}
-
-func (d *decider) raiseLeaderSilentAlert() {
-	t, seen := d.component.Term, d.group.lastSeenInLock(d.component)
-	if !d.deadlinePassed(seen.Add(d.delay)) {
-		return
-	}
-	since := maxTime(d.lastSign(), seen)
-	reason := t.Candidate + " has shown no sign of life since " + formatTime(since) + ", and nobody else is known to lead"
-	if d.group.has(feature.WantedLeaders) {
-		reason += "; " + d.nextSteps()
-	}
-	d.decidedEvents = []journal.Data{&journal.Alert{Name: alertLeaderSilent, Reason: reason, Proven: since}}
-	d.causeSequences = []uint64{t.Epoch}
-}
-
-// updateAgentSilentAlert warns of a leader that is seen to hold its lock, but whose health is no longer known.
-func (d *decider) updateAgentSilentAlert() {
-	switch c := d.component; {
-	case !d.group.isLed(c), isAlertActive(c.Alerts, alertLeaderSilent):
-		d.clearAlert(alertAgentSilent, "the leader is no longer seen to hold its lock", 0)
-	case d.group.isSeenInLock(c), isAlertActive(c.Alerts, alertAgentSilent):
-		d.updateAgentAlert(alertAgentSilent)
-	}
 }
 
 // beginSilence makes the leader of a component unknown from a time on, unless it is already.
@@ -334,10 +327,15 @@ func (f *recordApplier) replaceSilentLeader(d *journal.Grant, origin termOrigin)
 	}
 }
 
-// alertSequence returns the sequence of the record that has raised an active alert, or 0.
-func alertSequence(alerts []Alert, name string) uint64 {
-	if i := slices.IndexFunc(alerts, func(a Alert) bool { return a.Name == name }); i >= 0 {
-		return alerts[i].Sequence
+// worksWithoutAgent reports whether only the agent of an external leader has left, since the service still shows that it leads.
+func (d *decider) worksWithoutAgent() bool {
+	g, c, t := d.group, d.component, d.component.Term
+	if t == nil || !t.Confirmed || t.Released || t.Ready == "false" || g.HolderLeft(t) == 0 {
+		return false
 	}
-	return 0
+	if g.OutlivesAgent(c, d.now) {
+		d.reevaluateAt(g.lastRecordedSign(c).Add(time.Duration(g.Policy.Health.StaleAfter)))
+		return true
+	}
+	return g.isSeenInLock(c) && !g.heedsLossPage(c)
 }

@@ -34,10 +34,10 @@ type snapshot struct {
 // can't read the state. Snapshots and hashes of another version can't be used.
 //
 // A view has the version that belongs to the newest [Rules] in its journal. So
-// a journal from before version 14 still has one from 6 to 13, with the same state
+// a journal from before version 15 still has one from 6 to 14, with the same state
 // and hash.
 const (
-	Version               = 14
+	Version               = 15
 	oldestSnapshotVersion = 6 // the oldest version that this program can read
 )
 

@@ -66,7 +66,7 @@ func (f *recordApplier) noteExcludedWinner(holder *Candidate) {
 	isSteered := f.group.has(feature.SteeredElector) && f.group.Policy.Election != policy.Managed
 	if holder.Excluded && isSteered && c.handoverState().ForcedTo != holder.Name {
 		c.Term.mutableNotes().Exclusion = holder.ExcludedBy
-		c.Term.Notes.IsLastResort = isAlertActive(c.Alerts, alertNoLeader)
+		c.Term.Notes.IsLastResort = f.group.heedsNoLeaderAlert(c) || (f.group.has(feature.PassiveAlerts) && f.group.wasGapOverdue(c))
 	}
 }
 
@@ -88,12 +88,15 @@ func (d *decider) yieldIfExcluded() {
 	}
 }
 
-// wasLastResort reports whether the open term began when everybody was allowed to contend. The
-// term's note knows only of the alert NoLeader, which may come later than that, or not at all.
+// wasLastResort reports whether the open term began when everybody was allowed to contend. Its
+// note can't know of a gap that was recorded later.
 func (d *decider) wasLastResort(c *Component) bool {
-	gap := d.group.gapBeforeTerm(c)
-	wasOverdue := !gap.IsZero() && c.Term.Since.Sub(gap) >= time.Duration(d.group.Policy.LeaderlessAfter)
-	return c.Term.notes().IsLastResort || (wasOverdue && !d.isAudit)
+	return c.Term.notes().IsLastResort || (d.group.wasGapOverdue(c) && !d.isAudit)
+}
+
+func (g *Group) wasGapOverdue(c *Component) bool {
+	gap := g.gapBeforeTerm(c)
+	return !gap.IsZero() && c.Term.Since.Sub(gap) >= time.Duration(g.Policy.LeaderlessAfter)
 }
 
 // gapBeforeTerm returns the start of the downtime in which the open term was granted, or zero if that is not known.

@@ -57,6 +57,9 @@ type Group struct {
 	PausedTill time.Time `json:"pausedTill,omitzero" clock:"-"`
 	// PausedBy is the sequence of the record that paused the group, or 0.
 	PausedBy uint64 `json:"pausedBy,omitzero"`
+	// Mute is the last one for the whole group, unless it was canceled. It may be over.
+	Mute *Mute `json:"mute,omitzero"`
+
 	// LastPause is the newest pause that has ended.
 	LastPause PastPause `json:"lastPause,omitzero"`
 
@@ -242,6 +245,9 @@ type Handover struct {
 	LateReports []LateSession `json:"lateReports,omitempty"`
 	// Job is set once a job has joined for the component.
 	Job *jobState `json:"job,omitzero"`
+	// Mute is like that of a [Group].
+	Mute *Mute `json:"mute,omitzero"`
+
 	// Drained is the last leader that has handed over because it was excluded.
 	Drained *drained `json:"drained,omitzero"`
 
@@ -405,6 +411,9 @@ type Alert struct {
 	Subject  string    `json:"subject,omitzero"` // see [journal.Alert]
 	Sequence uint64    `json:"sequence"`
 	Since    time.Time `json:"since"`
+
+	// MutedBy is the sequence of the mute during which it began, until no mute is in force. See [Alert.IsMuted].
+	MutedBy uint64 `json:"mutedBy,omitzero"`
 }
 
 // Anomaly is an event that should never happen in a correct system.

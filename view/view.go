@@ -1,25 +1,3 @@
-// Package view derives the current leaders from the journal, and decides on
-// elections, yields and alerts. docs/internals/rules.md has all rules.
-//
-// The view is a state machine that only records can change. Even its own
-// decisions take effect by going through the journal:
-//
-//	journal --> View.Apply --> state --> View.Decide --> proposals
-//	   ^                                                     |
-//	   +-------------- appended by the projector ------------+
-//
-// The projector is the loop that drives this cycle. One instance of it acts at
-// a time, and announces that with a takeover record.
-//
-// The view after record n depends only on the records 1 to n (invariant
-// DeterministicView). It uses no clock, no random numbers and no backend. So a
-// journal that is replayed a year later gives the same view, with the same
-// hash. Rules that depend on a time use the times of the records, which
-// decrease only at a [ClockStep].
-//
-// A View is not safe for concurrent use, but several goroutines may read it
-// while none changes it. [Group] and [Component] are not copies. Read them
-// before the next Apply, and do not change them.
 package view
 
 import (
@@ -28,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -173,6 +152,10 @@ func (v *View) applyEvent(r *journal.Record, before time.Time, result *Result) {
 		v.noteProjectorRecord(r)
 	case *journal.Refusal, *journal.Cut, *journal.Restore: // they must not create the group that they name
 	default:
+		if v.isMuteTooEarly(d) {
+			result.Verdict, result.Reason = Invalid, "a mute needs "+upgrade.Describe(int(feature.Mutes))+", which begin with "+upgrade.Command
+			return
+		}
 		v.applyToGroup(r, result)
 	}
 }
@@ -366,6 +349,10 @@ func (f *recordApplier) dispatchOrder() judgement {
 		return f.applyPause(d)
 	case *journal.Resume:
 		return f.applyResume(d)
+	case *journal.Mute:
+		return f.applyMute(d)
+	case *journal.Unmute:
+		return f.applyUnmute(d)
 	case *journal.Policy:
 		return f.applyPolicy(d)
 	case *journal.Withdraw:

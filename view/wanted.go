@@ -96,7 +96,7 @@ func (d *decider) awaitHeartbeat() {
 	d.reevaluateAt(d.now.Add(time.Duration(d.group.Policy.Lease.RenewEvery)))
 }
 
-// need has the evidence for rule Wanted that has arrived since the last join or grant.
+// need has the evidence for rule Wanted that has arrived since the last join or grant. Only IsFinished outlasts a join.
 type need struct {
 	IsFinished bool   `json:"finished,omitzero"`
 	FinishedBy string `json:"finishedBy,omitzero"`
@@ -153,6 +153,27 @@ func (f *recordApplier) noteFinished(c *Component) {
 	if f.group.has(feature.WantedLeaders) {
 		n := c.changeNeed(f.occurredAt)
 		n.IsFinished, n.FinishedBy = true, c.Term.Candidate
+	}
+}
+
+// reopenFor is called after a candidate's join. A finished service stays finished, since a standby that promises
+// signs of life makes it wanted for as long as it waits, and may find nothing to do.
+func (f *recordApplier) reopenFor(c *Component, k *Candidate) {
+	before := *c.need()
+	f.reopen(c)
+	isVisit := k.Tick == nil && !c.FromObserver() && (k.SendsHeartbeats || f.group.Policy.Election == policy.Managed)
+	if before.IsFinished && isVisit && f.group.has(feature.Visits) {
+		if before.FinishedBy == k.Name {
+			before.FinishedBy = "" // it contends again
+		}
+		c.Handover.Need = &need{IsFinished: true, FinishedBy: before.FinishedBy, ChangedAt: before.ChangedAt}
+	}
+}
+
+// noteFailedVisit is called for a leave. A replica that has come and failed is no sign that the work is done.
+func (f *recordApplier) noteFailedVisit(c *Component, reason string) {
+	if n := c.need(); n.IsFinished && !c.FromObserver() && journal.IsFailure(reason) && f.group.has(feature.Visits) {
+		n.IsFinished, n.FinishedBy = false, ""
 	}
 }
 

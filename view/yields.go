@@ -134,11 +134,10 @@ func (d *decider) orderYield(successor, reason string, cause ...uint64) {
 }
 
 // decideToKeepUnhealthyLeader decides that an unhealthy leader keeps its term.
-// Older rules raise the alert YieldBlocked with it, without any delay.
 func (d *decider) decideToKeepUnhealthyLeader(reason string) {
 	d.decidedEvents = []journal.Data{&journal.Hold{Session: d.component.Term.Session, Reason: reason}}
-	if !d.group.has(feature.WantedLeaders) && !isAlertActive(d.component.Alerts, alertYieldBlocked) {
-		d.decidedEvents = append(d.decidedEvents, &journal.Alert{Name: alertYieldBlocked, Reason: reason})
+	if !d.group.has(feature.WantedLeaders) {
+		d.addYieldBlockedAlert(reason)
 	}
 	d.causeSequences = d.healthFailureSequences(failuresThatMadeUnhealthy)
 }
@@ -248,33 +247,6 @@ func (g *Group) MustYield(t *Term) bool {
 // rejected.
 func (c *Component) hasNewTransfer(now time.Time) bool { return c.pendingTransfer(now) != nil }
 
-// updateYieldIgnoredAlert raises or clears the alert YieldIgnored. The leader
-// has the policy's releaseWithin to step down, plus one lease duration in a
-// managed group. In an external election the extra time is confirmWithin,
-// because it may have to restart and wait for the end of its session.
-func (d *decider) updateYieldIgnoredAlert() {
-	t := d.component.Term
-	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() || d.group.isRetired(d.component) {
-		d.clearAlert(alertYieldIgnored, "the leader has stepped down", 0)
-		return
-	}
-
-	if !d.deadlinePassed(t.Yield.Since.Add(d.group.ReleaseWithin(t) + d.delay)) {
-		d.clearAlert(alertYieldIgnored, "the leader has got a new order", t.Yield.Sequence)
-		return
-	}
-
-	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
-		remedy := "Look at its log and, if it has an agent, at the onYield hook"
-		if d.group.YieldsByLockSeizure(d.component) {
-			remedy = "Look at journald's log: it needs the right to update the lock"
-		}
-		return fmt.Sprintf(
-			"%s was told to step down at %s and still leads. %s. A new transfer replaces the order",
-			t.Candidate, formatTime(t.Yield.Since), remedy)
-	})
-}
-
 // applyYield handles a decision that the leader must yield.
 func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 	c := f.component
@@ -318,7 +290,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 	f.steerSharedElection()
 	h.Transfer = nil
 	t.Unfit = false
-	t.Held = 0
+	t.endHold()
 
 	// A yield that replaces an ignored one doesn't raise the group's version.
 	// Neither did the operator's transfer that asked for it.

@@ -70,21 +70,13 @@ func TestNATSPayloadsAreChecked(t *testing.T) {
 
 func TestNATSAcknowledgementHasTheWarning(t *testing.T) {
 	t.Parallel()
-	n := prepareNATSTest(t)
-	n.replace(t, "journald.yaml", "\ngroups:\n", "\nkubernetes: {kubeconfig: /none/kubeconfig}\ngroups:\n"+
-		"  - {name: shop, targets: [{name: cm, kind: k8s/configmap, layout: json, namespace: n, object: o}]}\n")
-	n.start(t, "--nats-listen", "127.0.0.1:0")
-	n.nats = n.natsURL()
-	wait.Until(t, "the group exists", func() bool { return strings.Contains(n.run("get", "groups").out, "shop") })
-	n.must("publish", "grant", "shop/web", "candidate=x", "session=s")
-	n.must("publish", "confirm", "shop/web", "candidate=x", "session=s", "address=a")
-
-	watch := natsEvent("watch", "shop/web", "candidate/x", `{"target":"cm","revision":9,"entry":{"session":"s","address":"a"}}`)
+	n := newEmbeddedNATSTest(t)
+	grant := natsEvent("grant", "shop/web", "candidate/x", `{"candidate":"x","session":"s","lock":{"kind":"lease","revision":0}}`)
 	js := n.connect("root")
-	reply, err := js.Conn().RequestMsgWithContext(natsContext(t), watch)
+	reply, err := js.Conn().RequestMsgWithContext(natsContext(t), grant)
 	require.NoError(t, err)
-	require.Contains(t, string(reply.Data), `"warning":"sequence is missing`)
-	again, err := js.PublishMsg(t.Context(), watch)
+	require.Contains(t, string(reply.Data), `"warning":"lock.revision`)
+	again, err := js.PublishMsg(t.Context(), grant)
 	require.NoError(t, err)
 	require.True(t, again.Duplicate, "it is stored, and JetStream's client reads such an acknowledgement")
 }

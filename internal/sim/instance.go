@@ -26,10 +26,12 @@ type Instance struct {
 	Name          string
 	ForgetAfter   policy.Duration // for its takeovers
 	Wake, Timeout time.Time       // of the last [projector.Work]
+	DelaysAppends bool            // they stay on their way until it is unset
 
 	log        *Log
 	heartbeats *Heartbeats
 	received   map[string]uint64 // newest revision that the core knows, by candidate
+	delayed    []projector.Batch
 }
 
 // NewInstance returns an instance that has applied no record yet.
@@ -96,6 +98,9 @@ func (i *Instance) Work(now time.Time, at time.Duration, push func(projector.Pus
 	work := i.Poll(now, at)
 	i.Wake, i.Timeout = work.Wake, work.Timeout
 
+	if work.Batches, i.delayed = append(i.delayed, work.Batches...), nil; i.DelaysAppends {
+		work.Batches, i.delayed = nil, work.Batches
+	}
 	for _, batch := range work.Batches {
 		var last uint64
 		for _, e := range batch.Events {

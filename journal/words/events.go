@@ -142,6 +142,10 @@ func observation(d *journal.Watch, holder string) string {
 		return d.Obstacle
 	case watchkind.Of(d).IsVacancy():
 		return "nobody led from " + Time(d.Since)
+	case d.Follows != 0 && d.Until.IsZero():
+		return d.Reason + " since " + Time(d.Since)
+	case d.Follows != 0:
+		return holder + " was heard again"
 	case !d.Until.IsZero():
 		return d.Target + " is observed again"
 	case d.Gap:
@@ -199,6 +203,13 @@ func order(actor string, data journal.Data) string {
 		return actor + " paused the group" + Until(d.Until)
 	case *journal.Resume:
 		return actor + " resumed the group"
+	case *journal.Mute:
+		return actor + " muted new alerts" + Until(d.Until)
+	case *journal.Unmute:
+		if d.Alert != "" {
+			return actor + " unmuted the alert " + d.Alert
+		}
+		return actor + " cancelled the mute"
 	case *journal.Policy:
 		if d.Settles != 0 && d.Decision != nil {
 			return actor + " no longer waits for the former lease"

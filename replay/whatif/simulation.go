@@ -192,7 +192,7 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 			s.noteKeptLeader(r, d)
 			return nil, nil
 		}
-	case *journal.Include, *journal.Resume, *journal.Transfer, *journal.Reject:
+	case *journal.Include, *journal.Resume, *journal.Unmute, *journal.Transfer, *journal.Reject:
 		decision, _ := journal.DecisionOf(d)
 		return dropIfDecided(decision, r), nil
 	case *journal.Withdraw:

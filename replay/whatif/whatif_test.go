@@ -128,7 +128,7 @@ steps:
   - health: {candidate: m-2, status: pass}
 `)
 	r := simulate(t, records, func(p *policy.Policy) { p.Health.SilentLeader = policy.Yield })
-	require.Equal(t, []string{fmt.Sprintf("overlord: nothing -> yield m-1 m-2 at %d", len(records)-3)}, describeDifferences(r))
+	require.Equal(t, []string{fmt.Sprintf("overlord: nothing -> yield m-1 m-2 at %d", len(records)-4)}, describeDifferences(r))
 
 	later := simulate(t, records, func(p *policy.Policy) { p.Health.StaleAfter = policy.Duration(3 * time.Minute) })
 	require.Len(t, later.Components, 1)

@@ -94,6 +94,10 @@ func (t *translator) termOrOrderArguments(r *journal.Record, o yamlMap, session 
 		return withActorAndReason(withOrderExpiry(yamlMap{}, d.Until, r), d.Order), true
 	case *journal.Resume:
 		return withActorAndReason(yamlMap{}, d.Order), true
+	case *journal.Mute:
+		return withActorAndReason(withOrderExpiry(yamlMap{}, d.Until, r), d.Order), true
+	case *journal.Unmute:
+		return withActorAndReason(yamlMap{}, d.Order), true
 	case *journal.Policy:
 		return withActorAndReason(t.policyArguments(r, d), d.Order), true
 	}

@@ -94,6 +94,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 			inf.stopLockHolderHeartbeats(i, holder, r.Time.Add(-lockDuration))
 		}
 		inf.inferFromAbsence(i, d.Absence)
+		inf.inferFromNote(i, d, v.Component(inf.group, r.Event.Component))
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
 			inf.inferFromNoLeader(i, r, d, v)
@@ -403,6 +404,17 @@ func (inf *faultInference) endSilence(i int, candidate string) {
 	if inf.silentCandidates[candidate] {
 		delete(inf.silentCandidates, candidate)
 		inf.insertStep(i, inf.records[i].Time, "alive", candidate)
+	}
+}
+
+// inferFromNote handles journald's note that a leader has lapsed or fallen silent, or is back.
+func (inf *faultInference) inferFromNote(i int, d *journal.Watch, c *view.Component) {
+	switch {
+	case d.Follows == 0 || c == nil || c.Term == nil || c.Term.Epoch != d.Sequence:
+	case d.Vacant != "" || d.Until.IsZero():
+		inf.addSilence(i, c.Term.Candidate, laterTime(d.Since, c.Term.Since))
+	default:
+		inf.endSilence(i, c.Term.Candidate)
 	}
 }
 

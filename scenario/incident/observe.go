@@ -29,6 +29,9 @@ func (t *translator) translateObservation(i int, d *journal.Watch) (consumed int
 		t.plan.notesLapses = true // the run then notes the absence itself
 		return 0
 	}
+	if d.Follows != 0 {
+		return 0 // the run makes this note itself, from the silence that was inferred
+	}
 	if watchkind.Of(d).IsPeriod() || isObservedLock {
 		t.addObserverEvent(r, d)
 		return 0

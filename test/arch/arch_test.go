@@ -18,6 +18,7 @@ func rules() map[string]func(*module) []string {
 		"internal has an order":                tangled,
 		"few packages wire":                    unwired,
 		"journal, policy and view are pure":    impure,
+		"alerts never steer":                   steeredByAlerts,
 	}
 }
 
@@ -71,6 +72,10 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 		{
 			"upward", "journal/x.go", `package journal; import _ "example.org/j/view"`, upward,
 			"journal is built of view, through journal: only what is above view may be",
+		},
+		{
+			"an election reads an alert", "view/x.go", `package view; func mayLead(c *Component) bool { return len(c.Alerts) == 0 }`, steeredByAlerts,
+			"view/x.go reads .Alerts: alerts follow the elections, and never steer them",
 		},
 		{
 			"upward through a helper", "view/x.go", `package view; import _ "example.org/j/internal/h"`, upward,

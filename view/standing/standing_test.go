@@ -29,6 +29,9 @@ func (s *testJournal) append(component string, data journal.Data) uint64 {
 	r := journal.Record{Sequence: n, Time: recordTime(n), Event: journal.Event{
 		ID: time.Duration(n).String(), Source: journal.SourceOf(data), Group: group, Component: component, Data: data,
 	}}
+	if _, ok := data.(*journal.Watch); ok {
+		r.Event.Source = "projector/journald-0"
+	}
 	result := s.v.Apply(&r)
 	require.Equal(s.t, view.Applied, result.Verdict, result.Reason)
 	return n
@@ -314,9 +317,8 @@ func TestEverybodyContendsInALongGap(t *testing.T) {
 			return lost
 		},
 		"a silent holder": func(s *testJournal) uint64 {
-			lastSign, epoch := s.v.Sequence(), uint64(1)
-			decision := journal.Decision{Projector: epoch, Basis: s.v.Group("flink").Version}
-			s.append("rest", &journal.Alert{Name: "LeaderSilent", Reason: "test", Proven: recordTime(lastSign), Decision: decision})
+			lastSign, epoch := s.v.Sequence(), s.v.Component("flink", "rest").Epoch
+			s.append("rest", &journal.Watch{Target: "heartbeats", Gap: true, Sequence: epoch, Follows: epoch, Since: recordTime(lastSign)})
 			return lastSign
 		},
 	} {

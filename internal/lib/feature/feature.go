@@ -82,4 +82,10 @@ const (
 	JobDeadlines Feature = 9 // rules NoRun and Deadline
 
 	PlainObservers Feature = 9 // rule Mutex, and observers don't guess whether a lock was released
+
+	PassiveAlerts Feature = 10 // rule Facts: notes record silences and lapses, and nothing that elects reads a page
+	Mutes         Feature = 10 // rule Mute
+	SeamlessTerms Feature = 10 // short terms without downtime, failures or restarts are no crash loop
+	Visits        Feature = 10 // a standby that comes and goes leaves a finished service finished
+	BareWatches   Feature = 10 // a service's watch without a sequence says nothing about the fence
 )

@@ -26,5 +26,11 @@ func releaseOf(rules int) release {
 				"Long mutexes need the observer's exclude.",
 			"An observed Patroni cluster is led only while its keys show a running primary.",
 		}},
+		10: {version: "0.7.0", changes: []string{
+			"`journald mute` can announce maintenance.",
+			"Quick handovers between running processes are no crash loop, and a standby's visit to a finished service pages nobody.",
+			"A leader that falls silent during an open page raises no second one, and no page influences an election.",
+			"A service's watch without a sequence is no drift if it has seen the right entry.",
+		}},
 	}[rules]
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/leadership-journal/journald/internal/lib/ending"
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/watchkind"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -53,7 +54,7 @@ func Warnings(v *view.View, events []journal.Event) map[int]string {
 	warnings, kinds := map[int]string{}, map[[2]string]string{}
 	for i := range events {
 		e := &events[i]
-		if isUnfencedEntry(e.Data) && isWrittenByJournald(v, e) {
+		if isUnfencedEntry(e.Data) && needsFence(v, e) {
 			warnings[i] = noSequence
 		}
 		grant, isGrant := e.Data.(*journal.Grant)
@@ -81,9 +82,10 @@ func isUnfencedEntry(data journal.Data) bool {
 	return isWatch && watchkind.Of(d) == watchkind.Content && d.Entry != nil && d.Sequence == 0
 }
 
-func isWrittenByJournald(v *view.View, watch *journal.Event) bool {
+// needsFence reports whether the rules take a watch without a sequence for the loss of a fence that journald has written.
+func needsFence(v *view.View, watch *journal.Event) bool {
 	c := v.Component(watch.Group, watch.Component)
-	if c == nil {
+	if c == nil || feature.BareWatches.In(v.Rules()) {
 		return false
 	}
 	spec := v.Group(watch.Group).TargetSpec(watch.Data.(*journal.Watch).Target)

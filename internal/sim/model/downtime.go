@@ -13,7 +13,7 @@ import (
 type loss struct {
 	isOrderly    bool // the holder has let go by itself
 	isLapse      bool // the journal shows that its lease has expired
-	isAlerted    bool // by the alert NoLeader
+	isNoted      bool // by a note, before any revoke
 	isUnmeasured bool // and its last renewal is not known
 	isFailure    bool // it has reported a failure
 	isLost       bool // it has reported that its lease is lost

@@ -217,7 +217,7 @@ func (c *component) lastLeader() *term {
 // resumes models rule Resume.
 func (m *Model) resumes(c *component, holder, standby *candidate) bool {
 	t, own, other := c.term, m.doubtSortKey(c, holder), m.doubtSortKey(c, standby)
-	hasLapsed := (c.loss.isLost || c.loss.isAlerted) && !c.loss.isFailure && !c.loss.isOrderly && !c.loss.isUnmeasured
+	hasLapsed := (c.loss.isLost || c.loss.isNoted) && !c.loss.isFailure && !c.loss.isOrderly && !c.loss.isUnmeasured
 	if t != nil && t.workingSince.IsZero() {
 		hasLapsed = !c.hasFailed(t)
 	}

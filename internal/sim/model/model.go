@@ -114,7 +114,7 @@ type term struct {
 	isRepeated           bool // its grant is, regularly
 	confirmSequence      uint64
 	isDisowned           bool       // its holder has joined again since the grant
-	hasLapsed            bool       // the alert NoLeader has recorded that its lease expired
+	hasLapsed            bool       // a note has recorded that its lease expired
 	wasLeft              bool       // its candidate has left a managed group, perhaps as a later process
 	endReason            string     // the reason why it ended
 	revokeSequence       uint64     // sequence of the revoke, if journald decided it
@@ -126,7 +126,7 @@ type term struct {
 	wasFailing           bool // the last run of its holder, at the grant
 	grantedWhileUnfit    bool // granted after a failed health run, with no pass since
 	grantedWhileExcluded bool // by an external elector, and not by force
-	grantedAsLastResort  bool // while the alert NoLeader was active
+	grantedAsLastResort  bool // after a gap of leaderlessAfter
 	forcedByOperator     bool // forced in by an operator, and exempt from health yields
 	electedWhileFailing  bool // elected while failing, for lack of a better candidate
 	yieldBlocked         bool // the holder is failing, but its yield is blocked
@@ -207,7 +207,7 @@ func (m *Model) Apply(r *journal.Record) string {
 
 	if d, ok := r.Event.Data.(*journal.Watch); ok {
 		m.noteAbsence(d.Absence)
-		m.followSilenceNote(m.component(r.Event.Component), d)
+		m.followNote(m.component(r.Event.Component), d)
 	}
 	verdict := m.applyEvent(&r.Event, m.component(r.Event.Component))
 	if c := m.component(r.Event.Component); verdict == "applied" || (c.usedAt.IsZero() && len(c.refusedSessions) > 0) {
@@ -293,9 +293,6 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 		m.noteAlert(c, d)
 	case *journal.Clear:
 		delete(m.alertsOf(e.Component), d.Name)
-		if d.Led {
-			m.endSilence(c)
-		}
 		if d.Name == "YieldBlocked" && c.term != nil {
 			c.term.yieldBlocked = false
 		}
@@ -305,13 +302,9 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 
 // noteAlert takes what an alert says beyond being raised.
 func (m *Model) noteAlert(c *component, d *journal.Alert) {
-	m.noteSilenceAlert(c, d)
+	m.noteSilenceAlert(d)
 	if d.Name == "CandidateFailing" {
 		m.alertedNames = m.failingNames()
-	}
-	if !d.Renewed.IsZero() {
-		c.noteLapse(d.Renewed)
-		c.term.hasLapsed, c.loss = true, loss{isLapse: true, isAlerted: true, isUnmeasured: d.End == journal.EndUnmeasured}
 	}
 	if d.Name == "YieldIgnored" { // it does not count for maxYields
 		c.yieldTimes = slices.DeleteFunc(c.yieldTimes, c.term.yield.at.Equal)

@@ -18,7 +18,7 @@ func (m *Model) wantPages(c *component, want map[string]bool) {
 	unhealthy := m.unhealthyLeaderPage(c)
 	for name, isDue := range map[string]bool{
 		"NoLeader":        m.isPageDue(m.withoutWorkSince(c)) && !m.awaitsFirstConfirm(c) && !m.worksWithoutAgent(c),
-		"LeaderSilent":    m.isLeaderSilent(c) && (c.term.silence == nil || c.lossPage() == 0),
+		"LeaderSilent":    m.isLeaderSilent(c) && c.lossPage() == 0,
 		"SoleUnhealthy":   unhealthy == "SoleUnhealthy",
 		"YieldBlocked":    unhealthy == "YieldBlocked",
 		"LeaderUnhealthy": unhealthy == "LeaderUnhealthy",
@@ -118,6 +118,11 @@ type failure struct {
 	term                                      *term
 	at                                        time.Time // the term's first stop
 	isReported, isLapse, isOrderly, isRelapse bool
+
+	// These are about the series up to this term.
+	isSeamless    bool
+	gaps          time.Duration
+	firstSequence uint64
 }
 
 func (m *Model) trialTime() time.Duration {
@@ -138,7 +143,9 @@ func (c *component) relapses() (n int) {
 	return n
 }
 
-func (c *component) isInCrashLoop() bool { return c.relapses() >= 3 }
+func (c *component) isInCrashLoop() bool {
+	return c.relapses() >= 3 && !c.failures[len(c.failures)-1].isSeamless
+}
 
 func (m *Model) addFailure(c *component, f failure) {
 	if c.hasFailed(f.term) || (f.term.workingSince.IsZero() && !f.isReported) {
@@ -146,7 +153,7 @@ func (m *Model) addFailure(c *component, f failure) {
 	}
 	f.at = f.term.stoppedAt
 	if !m.isShort(c) {
-		c.failures = []failure{f}
+		c.failures = []failure{m.continueSeries(nil, f)}
 		return
 	}
 	isOnlyObserved := !m.isManaged() && !m.hasCandidate(c)
@@ -160,7 +167,20 @@ func (m *Model) addFailure(c *component, f failure) {
 		isRepeated := slices.ContainsFunc(c.failures, func(earlier failure) bool { return k.isHolderOf(earlier.term) })
 		f.isRelapse = f.isReported || isRestarted || isRepeated || (f.isLapse && worked < m.settleTime())
 	}
-	c.failures = append(c.failures, f)
+	c.failures = append(c.failures, m.continueSeries(c.failures, f))
+}
+
+// continueSeries notes whether the terms still pass between running processes without much of a gap.
+func (m *Model) continueSeries(series []failure, f failure) failure {
+	f.isSeamless, f.firstSequence = true, m.sequence
+	if n := len(series); n > 0 {
+		last := series[n-1]
+		f.isSeamless, f.firstSequence, f.gaps = last.isSeamless, last.firstSequence, last.gaps+max(f.term.workingSince.Sub(last.at), 0)
+	}
+	k := m.candidate(f.term.Candidate)
+	isSameProcess := k.process() == f.term.Process && k.joinSequence != 0 && k.joinSequence < f.firstSequence
+	f.isSeamless = f.isSeamless && isSameProcess && !f.isReported && f.gaps < time.Duration(m.policy.LeaderlessAfter)
+	return f
 }
 
 // noteEnd counts a term that has neither reported a failure nor lapsed.

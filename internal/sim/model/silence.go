@@ -57,11 +57,8 @@ func (m *Model) silenceOf(processes ...Process) alertedSilence {
 }
 
 // noteSilenceAlert keeps what tells a later sign of life from an earlier one.
-func (m *Model) noteSilenceAlert(c *component, d *journal.Alert) {
-	switch d.Name {
-	case "LeaderSilent":
-		m.noteSilent(c.term, d.Proven)
-	case "ObserversSilent":
+func (m *Model) noteSilenceAlert(d *journal.Alert) {
+	if d.Name == "ObserversSilent" {
 		var all []Process
 		for _, k := range m.candidates {
 			all = append(all, k.process())
@@ -95,16 +92,18 @@ func (m *Model) reporter(t *term) Process {
 	return m.candidate(t.Candidate).process()
 }
 
-func (m *Model) noteSilent(t *term, since time.Time) {
-	t.silence, t.silentSince = new(m.silenceOf(m.reporter(t))), since
-}
-
-// followSilenceNote takes journald's word for a silence under an open page.
-func (m *Model) followSilenceNote(c *component, d *journal.Watch) {
+// followNote takes journald's word for what only the heartbeats show (rule Facts).
+func (m *Model) followNote(c *component, d *journal.Watch) {
 	switch t := c.term; {
-	case t == nil || d.Reason == "" || d.Sequence != t.epoch:
+	case t == nil || d.Follows == 0 || d.Sequence != t.epoch:
+	case d.Vacant != "":
+		c.noteLapse(d.Since)
+		t.hasLapsed, c.loss = true, loss{isLapse: true, isNoted: true, isUnmeasured: d.Vacant == journal.EndUnmeasured}
 	case d.Until.IsZero():
-		m.noteSilent(t, d.Since)
+		t.silence, t.silentSince = new(m.silenceOf(m.reporter(t))), d.Since
+	case t.hasLapsed:
+		t.hasLapsed, t.stoppedAt, t.workingSince = false, time.Time{}, m.now
+		fallthrough
 	default:
 		m.endSilence(c)
 	}

@@ -49,7 +49,7 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 	}
 	t.forcedByOperator = !k.isHealthy() && c.forcedSuccessor() == k.name
 	t.grantedWhileExcluded = d.Decision == nil && k.excluded && c.forcedSuccessor() != k.name
-	t.grantedAsLastResort = t.grantedWhileExcluded && c.alerts["NoLeader"] != 0
+	t.grantedAsLastResort = t.grantedWhileExcluded && m.hasTimedOut(c.leaderlessSince, m.policy.LeaderlessAfter)
 	t.electedWhileFailing = d.Decision != nil && !t.forcedByOperator &&
 		(k.lastHealthRunFailed() || k.health == "fail")
 	if !m.anyOpenTerm(k.isHolderOf) {

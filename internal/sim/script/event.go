@@ -39,6 +39,8 @@ func form(kind string) string {
 		"include":  "candidate in=" + order,
 		"pause":    "in=" + order,
 		"resume":   "in=" + order,
+		"mute":     "until" + order,
+		"unmute":   order,
 		"policy":   "election in= " + policyDefaults + order,
 		"push":     "target outcome intent=$intent attempt=1 revision=$sequence" + decision,
 		"yield":    "to session=$session reason=test" + decision,

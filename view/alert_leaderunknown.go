@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
 )
 
 // A store that is down usually takes its leaders with it. So a wanted leader that
@@ -11,15 +13,19 @@ import (
 
 // pageUnknownLeader is for a component of which an observer can't tell whether it is led.
 func (d *decider) pageUnknownLeader() {
-	c, i := d.component, d.component.OpenInterruption()
+	c := d.component
 	if d.keepPage(alertLeaderUnknown) || !d.group.isProofOwed(c) || c.lossPage() != nil || isAlertActive(d.group.Alerts, alertLeaderUnknown) {
 		return
 	}
-	if since := earliest(c.LeaderlessSince, i.Since); d.isPageDue(since) && d.isWanted() {
-		d.raiseAlert(alertLeaderUnknown, 0, func() string {
-			return "no leader is known to have worked since " + formatTime(since) + ": " + truncate(i.Reason) + "; " + d.nextSteps()
-		})
+	if d.isPageDue(earliest(c.LeaderlessSince, c.OpenInterruption().Since)) && d.isWanted() {
+		d.raiseAlert(alertLeaderUnknown, 0, d.describeUnknownLeader)
 	}
+}
+
+func (d *decider) describeUnknownLeader() string {
+	i := d.component.OpenInterruption()
+	return fmt.Sprintf("no leader is known to have worked since %s: %s; %s",
+		formatTime(earliest(d.component.LeaderlessSince, i.Since)), truncate(i.Reason), d.nextSteps())
 }
 
 // isProofOwed reports whether the leader of this component alone is unknown, and that is a case for rule LeaderUnknown.
@@ -38,7 +44,7 @@ func (d *decider) pageBlindObserver() {
 	switch names, since := g.unprovenElections(); {
 	case names == nil && isOpen && !d.mayShowDeadHolder():
 		d.clearAlert(alertLeaderUnknown, "each wanted election is seen to be led, or has an alert of its own", 0)
-	case names != nil && !isOpen && d.isPageDue(since):
+	case names != nil && len(g.Unobserved) > 0 && d.isPageDue(since):
 		d.raiseAlert(alertLeaderUnknown, 0, func() string {
 			return fmt.Sprintf("the observer %s has not seen %s since %s, and their store may be down; see `journald status` and the log",
 				g.Unobserved[0].Observer, listNames(names), formatTime(g.Unobserved[0].Since))
@@ -79,4 +85,47 @@ func (d *decider) catchUpTime() time.Time {
 		wait = time.Duration(g.Policy.LeaderlessAfter)
 	}
 	return g.lastUnobservedTime(d.component).Add(wait)
+}
+
+func (d *decider) updateBlindObserverAlert() {
+	var reason string
+	for _, i := range d.group.Unobserved {
+		d.reevaluateAt(d.now.Add(d.delay)) // the end of an election does not wake the group's rules
+		if d.hasStayedUnknown(i.Since) && d.group.hasObservedElection() {
+			reason = fmt.Sprintf("the observer %s has not seen its elections since %s", i.Observer, formatTime(i.Since))
+		}
+	}
+	d.setAlert(alertNotObserved, reason, "the elections are observed again")
+}
+
+// hasObservedElection reports whether a blind observer deserves a warning. That is not so if it pages.
+func (g *Group) hasObservedElection() bool {
+	if g.has(feature.WantedLeaders) {
+		if names, _ := g.unprovenElections(); names != nil {
+			return false
+		}
+	}
+	for _, c := range g.Components {
+		if !c.HasEnded() && g.IsOnlyObserved(c) {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *decider) updateUnknownLeaderAlert() {
+	var reason string
+	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
+	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
+		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason + "; " + d.nextSteps()
+	}
+	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {
+		return // the lost time of a restore has ended, but the leader is no better known
+	}
+	d.setAlert(alertNotObserved, reason, "the leader is known again")
+}
+
+// hasStayedUnknown leaves out journald's own downtime, after which the observers must first catch up.
+func (d *decider) hasStayedUnknown(since time.Time) bool {
+	return isAlertActive(d.alerts(), alertNotObserved) || d.hasLasted(maxTime(since, d.liveness.ResumedAt))
 }

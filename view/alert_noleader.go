@@ -1,7 +1,7 @@
 package view
 
 import (
-	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -15,24 +15,29 @@ func (d *decider) pageNoLeader() {
 	if d.keepPage(alertNoLeader) {
 		return
 	}
-	since := c.LeaderlessSince
-	if c.Term != nil {
-		since = earliest(since, d.lapseSince())
-	}
-	looping := d.loopingSince(!since.IsZero() && !since.After(d.now))
+	since, looping := d.outageSince()
 	if since.IsZero() && looping.IsZero() || g.isProofOwed(c) || c.FromObserver() && len(g.Unobserved) > 0 {
 		return // if the election can't be observed, rule LeaderUnknown applies
 	}
 	if looping.IsZero() && g.mayHaveUnreportedLeader(c) {
 		d.delay = max(d.delay, time.Duration(g.Policy.Health.StaleAfter))
 	}
+
 	waitBegins := earliest(looping, maxTime(since, g.lockExpiry(c)))
 	if d.continuesIllness() && d.deadlinePassed(waitBegins.Add(lateReportsWithin)) {
 		waitBegins = minTime(waitBegins, c.Handover.Illness.Since)
 	}
-	if d.isPageDue(waitBegins) && d.deadlinePassed(d.catchUpTime()) && d.isWanted() && !d.worksWithoutAgent() {
+	if d.isPageDue(waitBegins) && d.deadlinePassed(d.catchUpTime()) && d.isWanted() && !d.needsNoAgent() {
 		d.raiseNoLeaderAlert(earliest(looping, since))
 	}
+}
+
+// outageSince returns the start of the present gap, and that of a crash loop. Each may be zero.
+func (d *decider) outageSince() (gap, looping time.Time) {
+	if gap = d.component.LeaderlessSince; d.component.Term != nil {
+		gap = earliest(gap, d.lapseSince())
+	}
+	return gap, d.loopingSince(!gap.IsZero() && !gap.After(d.now))
 }
 
 // continuesIllness reports whether a gap follows an illness that has not paged yet, and whose clock
@@ -65,11 +70,6 @@ func (g *Group) lockExpiry(c *Component) time.Time {
 	return expiry
 }
 
-// lateReportsWithin is the time in which the rest of a series of late reports
-// arrives. An alert that the first of them, or journald's own absence, makes overdue
-// waits for that long.
-const lateReportsWithin = 2 * time.Second
-
 func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	c, v := d.component, d.component.Vacancy()
 	isManaged := d.group.Policy.Election == policy.Managed
@@ -90,27 +90,19 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	}
 
 	alert := &journal.Alert{Name: alertNoLeader}
-	if t := c.Term; t != nil && d.group.has(feature.Downtime) && isManaged && t.Stopped == 0 && d.isLapseDue() {
-		// A lease that has ended knows its last renewal.
-		expired := since
-		if d.group.has(feature.Failures) {
-			expired = d.leaseExpiredSince()
-		}
-		alert.Renewed = expired.Add(-time.Duration(d.group.Policy.Lease.Duration))
-		if end := d.liveness.Ended[t.holderKey(d.group)]; d.isLeaseEnded() && !end.Renewed.IsZero() {
-			alert.Renewed = end.Renewed
-		}
-		alert.Proven, alert.End = d.dateLapse(alert.Renewed)
-		since = minTime(since, cmp.Or(alert.Proven, alert.Renewed))
+	if !d.group.has(feature.PassiveAlerts) {
+		since = d.stateLapse(alert, since)
 	}
-	alert.Reason = c.describeOutage(since)
-	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
-		alert.Reason += ": " + t.Candidate + " holds the lock, but " + truncate(t.ReadyReason)
-	}
-	if d.group.has(feature.WantedLeaders) {
-		alert.Reason += "; " + d.whyNobodyLeads()
-	}
+	alert.Reason = d.describeNoLeader(since)
 	d.decidedEvents, d.causeSequences = []journal.Data{alert}, sequenceAsCauseList(c.leadershipLossSequence())
+}
+
+func (d *decider) describeNoLeader(since time.Time) string {
+	c, reason := d.component, d.component.describeOutage(since)
+	if t := c.Term; t != nil && c.FromObserver() && t.Ready == "false" {
+		reason += ": " + t.Candidate + " holds the lock, but " + truncate(t.ReadyReason)
+	}
+	return reason + "; " + d.whyNobodyLeads()
 }
 
 // lapseSince returns the time from which the expired lease of the open term counts, or zero. That is
@@ -129,21 +121,22 @@ func (d *decider) lapseSince() time.Time {
 	return expired
 }
 
-// isLapseDue reports whether the alert NoLeader must record that the open term's lease has expired.
-func (d *decider) isLapseDue() bool {
-	if !d.group.has(feature.Failures) || d.isLeaseEnded() {
-		return true
-	}
-	expired := d.leaseExpiredSince()
-	return !expired.IsZero() && d.now.Sub(expired) >= time.Duration(d.group.Policy.LeaderlessAfter)
-}
-
 // awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald.
 func (d *decider) awaitsFirstConfirm(since time.Time) bool {
 	t, resumed := d.component.Term, maxTime(d.liveness.Since, d.liveness.ResumedAt)
-	return t != nil && !t.Confirmed && d.group.has(feature.Failures) && since.Before(resumed) &&
+	return t != nil && !t.Confirmed && since.Before(resumed) &&
 		!d.deadlinePassed(minTime(t.Since, resumed.Add(time.Duration(d.group.Policy.LeaderlessAfter))).Add(lateReportsWithin))
 }
 
-// earliest returns the earlier of two times, of which a zero one does not count.
-func earliest(a, b time.Time) time.Time { return minTime(cmp.Or(a, b), cmp.Or(b, a)) }
+// describeOutage returns the reason of the alert NoLeader.
+func (c *Component) describeOutage(since time.Time) string {
+	s, text := c.handoverState().Failures, "nobody has led since "+formatTime(since)
+	isLoop := s.IsLoop() && since.Before(s.Last)
+	if isLoop {
+		text = fmt.Sprintf("%d terms in a row have failed since %s", s.Count, formatTime(s.Since))
+	}
+	if s != nil && s.Report != "" && (isLoop || c.vacancy().End == journal.EndFailed) {
+		text += "; " + s.Report
+	}
+	return text
+}

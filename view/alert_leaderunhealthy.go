@@ -27,7 +27,7 @@ func (c *Component) UnhealthyPeriods() (failing, looping Period) {
 	if i := c.handoverState().Illness; i != nil {
 		failing = Period{Since: i.From, Until: i.Until}
 	}
-	if s := c.handoverState().Failures; s != nil && s.Relapses >= loopRelapses {
+	if s := c.handoverState().Failures; s != nil && s.Relapses > 0 && s.IsLoop() {
 		looping = Period{Since: cmp.Or(s.Began, s.Since), Until: s.Last}
 	}
 	return failing, looping

@@ -32,8 +32,6 @@ func deadlineFrom(since time.Time, within policy.Duration) jobDeadline {
 	return jobDeadline{Within: within, Since: since, Due: since.Add(time.Duration(within))}
 }
 
-func (j *jobState) hasDeadline() bool { return j != nil && !j.IsService && j.Deadline.Within != 0 }
-
 // noteDeadline takes that of a tick. One without a deadline changes nothing, since it may be a repeat by hand.
 func (f *recordApplier) noteDeadline(c *Component, within policy.Duration) {
 	switch old, fresh := &c.job().Deadline, deadlineFrom(f.view.time, within); {
@@ -77,6 +75,17 @@ func (t tick) isPeriodAfter(earlier time.Time) bool {
 	return (&jobState{Confirmed: 1, IsByTick: true, Tick: tick{At: earlier}}).isDue(t)
 }
 
+// endMissedTicks is called when a run begins. What has raised the alert stays until a success.
+func (c *Component) endMissedTicks() {
+	switch j := c.job(); {
+	case !isAlertActive(c.Alerts, alertRunFailed):
+		j.GaveUp = failedTicks{}
+	case j.Missed != nil && j.Failed == 0:
+		j.Failed, j.Failure = j.Missed.Sequence, j.Missed.Report
+	}
+	c.job().Missed = nil
+}
+
 // noteSuccess takes the first word of a run's end, since a pause may delay its revoke for days.
 func (j *jobState) noteSuccess(epoch uint64, at time.Time) {
 	if j.Succeeded == epoch {
@@ -116,8 +125,6 @@ func (d *decider) adviceForJob() string {
 	g, c, j := d.group, d.component, d.component.job()
 	subject := g.Name + "/" + c.Name
 	switch excluded := g.excludedHostOf(c); {
-	case !g.has(feature.JobDeadlines):
-		return ""
 	case j.Failed != 0:
 		return "; " + suggest("journald history", subject) + " shows its runs"
 	case c.Term != nil && c.Term.Confirmed && c.Term.Stopped == 0:

@@ -37,7 +37,8 @@ func (d *decider) nextSteps() string {
 // orderInTheWay names a pause or an exclusion that prevents a failover, or returns "".
 func (d *decider) orderInTheWay() string {
 	g := d.group
-	if g.Paused && (g.Policy.Election == policy.Managed || g.isLed(d.component)) {
+	couldLead := slices.ContainsFunc(d.component.candidates, func(k *Candidate) bool { return k.Absence == nil })
+	if g.Paused && ((g.Policy.Election == policy.Managed && couldLead) || g.isLed(d.component)) {
 		return "the group is paused until " + suggest("journald resume --reason TEXT", g.Name)
 	}
 	var excluded []string

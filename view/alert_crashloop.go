@@ -11,18 +11,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// A rollout makes a row of short terms too, but it stops each old process only once. So a crash loop shows
-// in relapses: failures that a holder reports, crashes at once, and short terms of a restarted process (rule CrashLoop).
-const (
-	loopRelapses = 3
-	// rolloutHops is the number of short terms that holders with ever new names may have before they count as restarted.
-	rolloutHops = 3
-)
-
-// trialTime is how long a term must work to end a crash loop.
-func (g *Group) trialTime() time.Duration {
-	return min(time.Minute, time.Duration(g.Policy.Health.HoldDown))
-}
+// rolloutHops is the number of short terms that holders with ever new names may have before they count as restarted.
+const rolloutHops = 3
 
 // countClosedTerm is called at the end of the open term, for the ends that are neither a reported failure nor a lapse.
 func (f *recordApplier) countClosedTerm(c *Component) {
@@ -68,7 +58,11 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 		if isShort {
 			h.Failures.Began = t.Began.timeOrZero()
 		}
+		if g.has(feature.SeamlessTerms) {
+			h.Failures.SeamlessSince = f.record.Sequence
+		}
 	}
+	g.followSeamlessSeries(c, report)
 	s := h.Failures
 	name, isRestarted := t.Candidate, s.Count >= rolloutHops
 	if k := g.Candidates[name]; k != nil {
@@ -92,6 +86,22 @@ func (f *recordApplier) countShortTerm(c *Component, stopped time.Time, report s
 	}
 	if f.role == journal.RoleObserver {
 		s.Unnoticed = policy.Duration(min(f.view.time.Sub(stopped), time.Duration(g.Policy.Health.StaleAfter)))
+	}
+}
+
+// followSeamlessSeries is called before the open term is added to the series. A system that fails back, as keepalived
+// does, passes its lock between running processes, and its users notice nothing. A holder that has not joined may have restarted.
+func (g *Group) followSeamlessSeries(c *Component, report string) {
+	t, s, k := c.Term, c.Handover.Failures, g.holderOf(c)
+	if s.SeamlessSince == 0 {
+		return
+	}
+	if s.Count > 0 {
+		s.Gaps += policy.Duration(max(t.Began.timeOrZero().Sub(s.Last), 0))
+	}
+	isSameProcess := k != nil && k.Incarnation == t.Incarnation && k.Joined != 0 && k.Joined < s.SeamlessSince
+	if report != "" || !isSameProcess || s.Gaps >= g.Policy.LeaderlessAfter {
+		s.SeamlessSince, s.Gaps = 0, 0
 	}
 }
 

@@ -11,16 +11,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// These alerts carry the findings of `journald check` to the receivers once they have lasted.
-
-// setAlert keeps an alert active while there is a reason for it.
-func (d *decider) setAlert(name, reason, allClear string) {
-	if reason == "" {
-		d.clearAlert(name, allClear, 0)
-	} else {
-		d.raiseAlert(name, 0, func() string { return truncate(reason) })
-	}
-}
+// These warnings tell that a failover would find no good successor.
 
 // noteRank is called after a health run, with the candidate's rank before it.
 func (f *recordApplier) noteRank(k *Candidate, before string) {
@@ -92,48 +83,25 @@ func (d *decider) updateObservedStandbysAlert() {
 	d.setAlert(alertStandbyUnfit, reason, "no standby is known to be unfit")
 }
 
-func (d *decider) updateBlindObserverAlert() {
-	var reason string
-	for _, i := range d.group.Unobserved {
-		d.reevaluateAt(d.now.Add(d.delay)) // the end of an election does not wake the group's rules
-		if d.hasStayedUnknown(i.Since) && d.group.hasObservedElection() {
-			reason = fmt.Sprintf("the observer %s has not seen its elections since %s", i.Observer, formatTime(i.Since))
+// updateCandidateFailingAlert names the candidates that keep failing. It is raised anew when the names change.
+func (d *decider) updateCandidateFailingAlert() {
+	g := d.group
+	var names []string
+	isInUse := func(name string) bool { return !g.isRetired(g.Components[name]) }
+	for _, k := range g.Candidates {
+		if g.hasFailedTerms(k) && (k.Components == nil || slices.ContainsFunc(k.Components, isInUse)) &&
+			!d.deadlinePassed(g.forgivenAt(k.Failed)) {
+			names = append(names, k.Name)
 		}
 	}
-	d.setAlert(alertNotObserved, reason, "the elections are observed again")
-}
-
-// hasObservedElection reports whether a blind observer deserves a warning. That is not so if it pages.
-func (g *Group) hasObservedElection() bool {
-	if g.has(feature.WantedLeaders) {
-		if names, _ := g.unprovenElections(); names != nil {
-			return false
-		}
+	if names == nil {
+		d.clearAlert(alertCandidateFailing, "no candidate's terms keep failing", 0)
+		return
 	}
-	for _, c := range g.Components {
-		if !c.HasEnded() && g.IsOnlyObserved(c) {
-			return true
-		}
-	}
-	return false
-}
-
-func (d *decider) updateUnknownLeaderAlert() {
-	var reason string
-	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
-	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
-		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason
-		if d.group.has(feature.WantedLeaders) {
-			reason += "; " + d.nextSteps()
-		}
-	}
-	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {
-		return // the lost time of a restore has ended, but the leader is no better known
-	}
-	d.setAlert(alertNotObserved, reason, "the leader is known again")
-}
-
-// hasStayedUnknown leaves out journald's own downtime, after which the observers must first catch up.
-func (d *decider) hasStayedUnknown(since time.Time) bool {
-	return isAlertActive(d.alerts(), alertNotObserved) || d.hasLasted(maxTime(since, d.liveness.ResumedAt))
+	slices.Sort(names)
+	subject, first := truncate(strings.Join(names, ", ")), g.Candidates[names[0]].Failed
+	headline := "the terms of " + subject + " keep failing"
+	reason := fmt.Sprintf("%s; on %s, %s", headline, names[0], first.Report)
+	alert := &journal.Alert{Name: alertCandidateFailing, Subject: subject, Reason: reason}
+	d.raiseAlertAbout(alert, first.Sequence, headline, "a new alert follows, since now "+headline)
 }

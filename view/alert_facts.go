@@ -1,0 +1,79 @@
+package view
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+)
+
+// Two warnings are facts of the state machine, which released clients read too. So they keep their timing in every version.
+
+// isYieldIgnored allows a second transfer.
+func (c *Component) isYieldIgnored() bool { return isAlertActive(c.Alerts, alertYieldIgnored) }
+
+// areObserversSilent keeps a silent leader from counting as unhealthy.
+func (g *Group) areObserversSilent() bool { return isAlertActive(g.Alerts, alertObserversSilent) }
+
+// updateYieldIgnoredAlert raises or clears the alert YieldIgnored. The leader
+// has the policy's releaseWithin to step down, plus one lease duration in a
+// managed group. In an external election the extra time is confirmWithin,
+// because it may have to restart and wait for the end of its session.
+func (d *decider) updateYieldIgnoredAlert() {
+	t := d.component.Term
+	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() || d.group.isRetired(d.component) {
+		d.clearAlert(alertYieldIgnored, "the leader has stepped down", 0)
+		return
+	}
+
+	if !d.deadlinePassed(t.Yield.Since.Add(d.group.ReleaseWithin(t) + d.delay)) {
+		d.clearAlert(alertYieldIgnored, "the leader has got a new order", t.Yield.Sequence)
+		return
+	}
+
+	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
+		remedy := "Look at its log and, if it has an agent, at the onYield hook"
+		if d.group.YieldsByLockSeizure(d.component) {
+			remedy = "Look at journald's log: it needs the right to update the lock"
+		}
+		return fmt.Sprintf(
+			"%s was told to step down at %s and still leads. %s. A new transfer replaces the order",
+			t.Candidate, formatTime(t.Yield.Since), remedy)
+	})
+}
+
+// updateAllSilentAlert raises or clears the alert ObserversSilent, for
+// candidates that became silent at the same time. Then the cause is probably
+// the network.
+func (d *decider) updateAllSilentAlert() {
+	if d.group.areAllSilent(d.group.isExpectedToReport) && !d.hasSilentOneReturned() {
+		d.raiseAlert(alertObserversSilent, 0, func() string {
+			return fmt.Sprintf("no candidate with health checks has sent a heartbeat or report for %s; check them and the network",
+				time.Duration(d.group.Policy.Health.StaleAfter))
+		})
+		return
+	}
+	d.clearAlert(alertObserversSilent, "not all agents are silent, or not since the same time", 0)
+}
+
+// hasSilentOneReturned reports whether a candidate is alive, although no health report has ended its
+// silence. Ending the alert takes a sign of life, and raising it takes this instance's own finding.
+func (d *decider) hasSilentOneReturned() bool {
+	if !d.group.has(feature.SignsOfLife) {
+		return false
+	}
+	raised := alertSequence(d.group.Alerts, alertObserversSilent)
+	for _, k := range d.group.Candidates {
+		switch h := k.holderKey(d.group); {
+		case !k.reportsHealth():
+		case raised == 0 && !d.isSilent(h), raised != 0 && d.wasHeardSince(h, raised):
+			return true
+		}
+	}
+	return false
+}
+
+func (g *Group) isExpectedToReport(k *Candidate) bool {
+	isAbsent := k.Absence != nil || (k.Silent != nil && g.has(feature.Availability)) // the note of its absence comes later
+	return k.reportsHealth() && (!isAbsent || (k.IsMember() && g.isMissed(k)))
+}

@@ -1,0 +1,82 @@
+package view
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// workloadReadWithin is the time in which a silence is noted, and an observer then reads the workload.
+const workloadReadWithin = 15 * time.Second
+
+// pageSilentLeader keeps the page for a wanted leader whose signs of life have stopped.
+func (d *decider) pageSilentLeader() {
+	c := d.component
+	if d.keepPage(alertLeaderSilent) || !d.isLeaderSilent() || !d.isWanted() || (c.lossPage() != nil && c.IsSilent()) {
+		return
+	}
+	// A note is never void, so that of a replaced instance may land while this one hears the leader.
+	if h, isUnheard := d.group.Reporter(c.Term), d.liveness.IsUnheard; isUnheard != nil && c.IsSilent() && !isUnheard(h) && !d.isSilent(h) {
+		d.awaitHeartbeat()
+		return
+	}
+	if w := c.Workload(); w.Name == "" || w.Epoch == c.Epoch || d.hasLasted(d.lastSign().Add(workloadReadWithin)) {
+		d.raiseLeaderSilentAlert()
+	}
+}
+
+func (d *decider) raiseLeaderSilentAlert() {
+	t, seen := d.component.Term, d.group.lastSeenInLock(d.component)
+	if !d.deadlinePassed(seen.Add(d.delay)) {
+		return
+	}
+	since := maxTime(d.lastSign(), seen)
+	d.decidedEvents = []journal.Data{&journal.Alert{Name: alertLeaderSilent, Reason: d.describeSilentLeader(since), Proven: since}}
+	d.causeSequences = []uint64{t.Epoch}
+}
+
+func (d *decider) describeSilentLeader(since time.Time) string {
+	return fmt.Sprintf("%s has shown no sign of life since %s, and nobody else is known to lead; %s",
+		d.component.Term.Candidate, formatTime(since), d.nextSteps())
+}
+
+// updateAgentSilentAlert warns of a leader that is seen to hold its lock, but whose health is no longer known.
+func (d *decider) updateAgentSilentAlert() {
+	switch c := d.component; {
+	case !d.group.isLed(c), isAlertActive(c.Alerts, alertLeaderSilent):
+		d.clearAlert(alertAgentSilent, "the leader is no longer seen to hold its lock", 0)
+	case d.group.isSeenInLock(c), isAlertActive(c.Alerts, alertAgentSilent):
+		d.updateAgentAlert(alertAgentSilent)
+	}
+}
+
+// updateAgentAlert raises or clears an alert for a leader whose health reports have
+// stopped. A leader with unknown health is not considered unhealthy.
+func (d *decider) updateAgentAlert(name string) {
+	var leader *Candidate
+	if d.component.Term != nil {
+		leader = d.group.Candidates[d.component.Term.Candidate]
+	}
+
+	hasLeft := leader != nil && leader.Left != 0 && d.group.has(feature.CautiousSilence)
+	if leader == nil || leader.Silent == nil || hasLeft {
+		d.clearAlert(name, "the leader's agent was heard again, or it leads no more", 0)
+		return
+	}
+	if d.group.areObserversSilent() {
+		d.clearAlert(name, "all agents are silent, as by a common cause", 0)
+		return
+	}
+
+	d.raiseAlert(name, leader.Silent.Sequence, func() string {
+		// Prefer the time of the last heartbeat. An instance that has just
+		// taken over doesn't know it, and uses the time of the record.
+		since := leader.Silent.Since
+		if heard, ok := d.liveness.Stale[leader.holderKey(d.group)]; ok {
+			since = minTime(since, heard)
+		}
+		return leader.Name + "'s agent has been silent since " + formatTime(since)
+	})
+}

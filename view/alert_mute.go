@@ -1,0 +1,38 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// An alert that has outlasted its mute gets a record of its own, since each notification needs one (rule Mute).
+
+// unmuteAlerts decides on the next such record. An audit allows it at any time, because a further mute may have overtaken it.
+func (d *decider) unmuteAlerts() {
+	i := slices.IndexFunc(d.alerts(), func(a Alert) bool { return a.MutedBy != 0 })
+	if i < 0 {
+		return
+	}
+	if mute := d.group.MuteAt(d.component, d.now); mute != nil && !d.isAudit {
+		d.reevaluateAt(mute.Until)
+		return
+	}
+	a := &d.alerts()[i]
+	order := newOrderFromJournald("the mute is over, and the alert is still open")
+	d.decidedEvents = []journal.Data{&journal.Unmute{Alert: a.Name, Order: order, Decision: &journal.Decision{}}}
+	d.causeSequences = []uint64{a.MutedBy, a.Sequence}
+}
+
+func (f *recordApplier) unmuteAlert(d *journal.Unmute) judgement {
+	if why := f.voidReason(d.Decision); why != "" {
+		return f.result(Void, why)
+	}
+	alerts := *f.alerts()
+	i := slices.IndexFunc(alerts, func(a Alert) bool { return a.Name == d.Alert && a.MutedBy != 0 })
+	if i < 0 {
+		return f.duplicateResult()
+	}
+	alerts[i].MutedBy, f.groupNeedsEvaluation = 0, f.component == nil
+	return f.appliedWithoutVersionBump()
+}

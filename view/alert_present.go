@@ -1,0 +1,62 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// This file decides what an open alert says now, and who hears of it. `check`, the page, the
+// metrics and the receivers all ask here. Nothing in it changes the state, so it needs no version of the rules.
+
+// IsMuted reports whether a mute keeps the alert from receivers, metrics and exit codes. No maintenance explains
+// two leaders, or a target that sends clients to the wrong one.
+func (a Alert) IsMuted() bool {
+	return a.MutedBy != 0 && a.Name != alertTwoHolders && a.Name != alertTargetFailing
+}
+
+// OpenAlerts returns a copy of the alerts of a component, or of the group itself if c is nil. Each has the reason
+// for which it is open at this time. MutedBy is set only in those that are muted.
+func (g *Group) OpenAlerts(c *Component, now time.Time, live Liveness) []Alert {
+	alerts := g.Alerts
+	if c != nil {
+		alerts = c.Alerts
+	}
+	alerts = slices.Clone(alerts)
+	for i := range alerts {
+		a, d := &alerts[i], decider{group: g, component: c, now: now, liveness: live, isDescribing: true}
+		if !a.IsMuted() {
+			a.MutedBy = 0
+		}
+		// Older journals lack the facts for another text, and their alerts have ended with their first cause.
+		if g.has(feature.WantedLeaders) {
+			present := &journal.Alert{Name: a.Name, Reason: cmp.Or(d.presentReason(a.Name), a.Reason)}
+			eventtext.FitAll(present)
+			a.Reason = present.Reason
+		}
+	}
+	return alerts
+}
+
+// presentReason returns the reason with which an alert would be raised now, or "" if it is only waiting for its end.
+func (d *decider) presentReason(name string) string {
+	rules := groupAlerts
+	if d.component != nil {
+		if rules = componentAlerts; isPage(name) {
+			return d.describePage()
+		}
+	}
+	if i := slices.IndexFunc(rules, func(r alertRule) bool { return r.name == name }); i >= 0 {
+		d.applyRule(new(rules[i].rule()))
+	}
+	for _, data := range d.decidedEvents {
+		if alert, ok := data.(*journal.Alert); ok {
+			return alert.Reason
+		}
+	}
+	return ""
+}

@@ -1,0 +1,143 @@
+package view
+
+import (
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// Names of the alerts.
+const (
+	alertNoLeader           = "NoLeader"
+	alertGrantedUnconfirmed = "GrantedUnconfirmed"
+	alertLeaderFlapping     = "LeaderFlapping"
+	alertOverlappingTerms   = "OverlappingTerms"
+	alertPublishedDrift     = "PublishedDrift"
+	alertTargetFailing      = "TargetFailing"
+	alertYieldBlocked       = "YieldBlocked"
+	alertOrderDropped       = "OrderDropped"
+	alertLeaderSilent       = "LeaderSilent"
+	alertAgentSilent        = "AgentSilent"
+	alertObserversSilent    = "ObserversSilent"
+	alertSoleUnhealthy      = "SoleUnhealthy"
+	alertLeaderUnpublished  = "LeaderUnpublished"
+	alertYieldIgnored       = "YieldIgnored"
+	alertLockAbandoned      = "LockAbandoned"
+	alertElectionConflict   = "ElectionConflict"
+	alertRunFailed          = "RunFailed"
+	alertCandidateFailing   = "CandidateFailing"
+	alertStandbyUnfit       = "StandbyUnfit"
+	alertLeaderUnhealthy    = "LeaderUnhealthy"
+	alertNoSuccessor        = "NoSuccessor"
+	alertNotObserved        = "NotObserved"
+	alertTwoHolders         = "TwoHolders"
+	alertLeaderUnknown      = "LeaderUnknown"
+)
+
+// alertKind tells how urgent an alert is, and whether an election may read it.
+type alertKind int
+
+const (
+	warning  alertKind = iota
+	critical           // it should wake somebody
+	fact               // a warning that is part of the state machine, so its timing belongs to the rules that elect
+)
+
+// alertRule is a row of the tables below. Its place, apply and since are those of a [rule].
+type alertRule struct {
+	place int
+	name  string
+	kind  alertKind
+	delay func(*Group) policy.Duration // for which the condition must last; nil for none
+	apply func(*decider)
+	since feature.Feature
+}
+
+//nolint:gochecknoglobals // constant
+var (
+	componentAlerts = []alertRule{
+		{4, alertYieldBlocked, critical, nil, replacing(nil, (*decider).clearYieldBlockedAlert), 0}, // see LeaderUnhealthy
+		{5, alertLeaderSilent, critical, staleAfter, replacing((*decider).pageSilentLeader, (*decider).updateLeaderSilentAlert), 0},
+		{6, alertNoLeader, critical, leaderlessAfter, replacing((*decider).pageNoLeader, (*decider).updateNoLeaderAlert), 0},
+		{7, alertGrantedUnconfirmed, warning, confirmWithin, (*decider).updateUnconfirmedGrantAlert, 0},
+		{8, alertLeaderFlapping, warning, nil, (*decider).updateFlappingAlert, 0},
+		{9, alertOverlappingTerms, warning, nil, (*decider).updateOverlappingTermsAlert, 0},
+		{10, alertPublishedDrift, warning, afterDrift, (*decider).updateDriftAlert, 0},
+		{11, alertTargetFailing, critical, afterDrift, (*decider).updateTargetFailingAlert, 0},
+		{12, alertSoleUnhealthy, critical, nil, replacing(nil, (*decider).updateUnhealthyLeaderAlert), 0}, // see LeaderUnhealthy
+		{14, alertLeaderUnpublished, critical, graceAfterErase, (*decider).updateLeaderUnpublishedAlert, feature.GuardedSystems},
+		{15, alertYieldIgnored, fact, afterRelease, (*decider).updateYieldIgnoredAlert, feature.LastingTransfers},
+		{17, alertLockAbandoned, warning, nil, (*decider).updateLockAbandonedAlert, feature.ElectionEnd},
+		{19, alertOrderDropped, warning, nil, (*decider).updateOrderDroppedAlert, feature.Schedules},
+		{23, alertElectionConflict, warning, nil, (*decider).updateElectionConflictAlert, feature.ElectionConflict},
+		{24, alertRunFailed, critical, nil, (*decider).updateRunFailedAlert, feature.Jobs},
+		{25, alertAgentSilent, warning, nil, (*decider).updateAgentSilentAlert, feature.SignsOfLife},
+		{
+			26, alertNoSuccessor, warning, leaderlessAfter,
+			replacing((*decider).retireNoSuccessorAlert, (*decider).updateNoSuccessorAlert), feature.Availability,
+		},
+		{
+			27, alertLeaderUnhealthy, critical, leaderlessAfter,
+			replacing((*decider).pageUnhealthyLeader, (*decider).updateKeptLeaderAlert), feature.Availability,
+		},
+		{28, alertStandbyUnfit, warning, staleAfter, (*decider).updateObservedStandbysAlert, feature.Availability},
+		{29, alertNotObserved, warning, staleAfter, (*decider).updateUnknownLeaderAlert, feature.Availability},
+		{30, alertTwoHolders, critical, nil, (*decider).updateTwoHoldersAlert, feature.TwoHolders},
+		{31, alertLeaderUnknown, critical, staleAfter, (*decider).pageUnknownLeader, feature.WantedLeaders},
+		{place: 32, apply: (*decider).unmuteAlerts, since: feature.Mutes},
+	}
+
+	groupAlerts = []alertRule{
+		{3, alertObserversSilent, fact, nil, (*decider).updateAllSilentAlert, 0},
+		{4, alertCandidateFailing, warning, nil, (*decider).updateCandidateFailingAlert, 0},
+		{6, alertOrderDropped, warning, nil, (*decider).updateOrderDroppedAlert, 0},
+		{8, alertStandbyUnfit, warning, staleAfter, (*decider).updateStandbyUnfitAlert, feature.Availability},
+		{9, alertNotObserved, warning, staleAfter, (*decider).updateBlindObserverAlert, feature.Availability},
+		{10, alertLeaderUnknown, critical, staleAfter, (*decider).pageBlindObserver, feature.WantedLeaders},
+		{place: 11, apply: (*decider).unmuteAlerts, since: feature.Mutes},
+	}
+
+	// These are all that the decider applies.
+	componentRules = withAlerts(componentElections, componentAlerts)
+	groupRules     = withAlerts(groupElections, groupAlerts)
+)
+
+func withAlerts(elections []rule, alerts []alertRule) []rule {
+	all := slices.Clone(elections)
+	for _, a := range alerts {
+		all = append(all, a.rule())
+	}
+	slices.SortFunc(all, func(a, b rule) int { return a.place - b.place })
+	return all
+}
+
+func (a alertRule) rule() rule {
+	return rule{place: a.place, apply: a.apply, since: a.since, delay: a.delay}
+}
+
+// IsCritical reports whether an alert of this name should wake somebody.
+func IsCritical(alert string) bool {
+	matches := func(r alertRule) bool { return r.name == alert && r.kind == critical }
+	return slices.ContainsFunc(componentAlerts, matches) || slices.ContainsFunc(groupAlerts, matches)
+}
+
+func staleAfter(g *Group) policy.Duration      { return g.Policy.Health.StaleAfter }
+func leaderlessAfter(g *Group) policy.Duration { return g.Policy.LeaderlessAfter }
+func confirmWithin(g *Group) policy.Duration   { return g.Policy.ConfirmWithin }
+func graceAfterErase(g *Group) policy.Duration { return g.Policy.GraceAfterErase }
+func afterDrift(*Group) policy.Duration        { return policy.Duration(driftTimeout) }
+
+// afterRelease is what a leader gets beyond its time to release a term.
+func afterRelease(g *Group) policy.Duration {
+	if g.Policy.Election == policy.Managed {
+		return max(g.Policy.Lease.Duration, g.LongestLease)
+	}
+	return g.Policy.ConfirmWithin
+}
+
+// hasLasted reports whether a fault is older than the delay of the rule. Zero means no fault.
+func (d *decider) hasLasted(since time.Time) bool {
+	return !since.IsZero() && d.deadlinePassed(since.Add(d.delay))
+}

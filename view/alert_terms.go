@@ -1,0 +1,117 @@
+package view
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// updateUnconfirmedGrantAlert raises or clears the alert GrantedUnconfirmed. In
+// a managed group, rule ConfirmTimeout may replace the holder in addition.
+func (d *decider) updateUnconfirmedGrantAlert() {
+	t := d.component.Term
+	// Terms that an observer reports never raise the alert GrantedUnconfirmed.
+	// The observer stores grant and confirmation together, but may give the
+	// grant a past time, so the confirmation would look overdue between the two
+	// records.
+	if t == nil || t.Confirmed || d.component.FromObserver() || d.component.HasEnded() {
+		d.clearAlert(alertGrantedUnconfirmed, "the term is confirmed, or over", 0)
+	} else if d.hasLasted(t.recordedAt()) {
+		d.raiseAlert(alertGrantedUnconfirmed, t.Epoch, func() string {
+			return t.Candidate + " was elected, and has not confirmed its address since " +
+				formatTime(t.Since)
+		})
+	} else {
+		d.clearAlert(alertGrantedUnconfirmed, "a newer term has not waited for so long", t.Epoch)
+	}
+}
+
+// updateFlappingAlert raises or clears the alert LeaderFlapping.
+func (d *decider) updateFlappingAlert() {
+	limit, window := d.group.Policy.Flapping, d.group.Policy.Health.Window
+	starts := d.component.Terms
+
+	// Leadership is flapping if more terms than the policy allows began within
+	// its health window.
+	first := len(starts) - limit - 1
+	if first >= 0 && !d.component.IsJob() && !d.component.HasEnded() && !d.deadlinePassed(starts[first].time().Add(time.Duration(window))) {
+		d.raiseAlert(alertLeaderFlapping, d.component.Epoch, func() string {
+			return fmt.Sprintf("more than %d terms within %s", limit, window)
+		})
+		return
+	}
+	d.clearAlert(alertLeaderFlapping, "the leader changes rarely enough again", d.component.Epoch)
+}
+
+// updateOverlappingTermsAlert keeps the alert OverlappingTerms active while a
+// recently superseded term has not been revoked, so that there may be two
+// leaders.
+func (d *decider) updateOverlappingTermsAlert() {
+	for _, o := range d.component.handoverState().Overlaps {
+		if o.Beside == 0 && !d.group.isRetired(d.component) && !d.deadlinePassed(o.Since.Add(time.Duration(d.group.Policy.Health.Window))) {
+			if d.mayFindLapse(o.Since) {
+				return
+			}
+			d.raiseAlert(alertOverlappingTerms, d.component.Epoch, func() string { return o.describe(d.component) })
+			return
+		}
+	}
+	d.clearAlert(alertOverlappingTerms, "the older session was revoked, or is long past", 0)
+}
+
+func (o Overlap) describe(c *Component) string {
+	if n := c.Evidence.claimOf(o.Session); n != nil && n.Refused != 0 && c.hasSeenHigherRevision(&n.Lock) {
+		return fmt.Sprintf("%s claims the lock at revision %d although it was won at revision %d, so two may be working (session %s)",
+			n.Candidate, n.Lock.Revision, c.knownLock(&n.Lock).Revision, o.Session)
+	}
+	if o.IsGuess && !c.hadTerm(o.Session) {
+		return "the order of terms was not known, so session " + o.Session + " was refused although its holder may be leading"
+	}
+	text := "a leader was replaced without having stepped down, so two may be working (session " + o.Session + ")"
+	if o.IsGuess {
+		text += "; the order of their terms was not known"
+	}
+	return text
+}
+
+// mayFindLapse reports whether an observer may be about to show that a holder which was
+// superseded at this time had lost its lock before.
+func (d *decider) mayFindLapse(superseded time.Time) bool {
+	reported := d.liveness.ResumedAt
+	if d.component.observedLock() != nil || len(d.group.Unobserved) > 0 {
+		reported = maxTime(reported, superseded)
+	}
+	return d.group.has(feature.Downtime) && !d.deadlinePassed(reported.Add(lateReportsWithin))
+}
+
+// updateLockAbandonedAlert keeps the alert LockAbandoned active until somebody
+// takes the lock or ends its election.
+func (d *decider) updateLockAbandonedAlert() {
+	c, since := d.component, d.component.LeaderlessSince
+	if d.group.has(feature.WantedLeaders) {
+		if since = c.need().UnusedSince; !since.IsZero() && d.group.recordedDemand(c) != unused {
+			since = time.Time{}
+		}
+	}
+	if c.vacancy().End != journal.EndAbandoned || since.IsZero() {
+		d.clearAlert(alertLockAbandoned, "somebody leads, or the election has ended", 0)
+		return
+	}
+	d.raiseAlert(alertLockAbandoned, c.leadershipLossSequence(), func() string {
+		return "nobody has led since " + formatTime(since) + "; if nobody should, `journald forget` ends the election"
+	})
+}
+
+func (d *decider) updateElectionConflictAlert() {
+	if d.component.handoverState().Conflict == "" || d.group.Policy.Election != policy.Managed {
+		d.clearAlert(alertElectionConflict, "the lock is free, or the group's election is external", 0)
+		return
+	}
+	d.raiseAlert(alertElectionConflict, 0, func() string {
+		return "its lock has a holder, but journald elects in the group " + d.group.Name + " and so can't record or publish that leader; " +
+			"move the managed components to another group, and set election: external for this one"
+	})
+}

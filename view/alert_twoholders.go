@@ -1,0 +1,88 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+)
+
+// maxDisputes is the number of disputes that one term remembers.
+const maxDisputes = 64
+
+// dispute is a period of the alert TwoHolders. It is kept for as long as its term.
+type dispute struct {
+	Epoch   uint64    `json:"epoch"`
+	Holders string    `json:"holders"`
+	Since   time.Time `json:"since"`
+	Until   time.Time `json:"until,omitzero"`
+}
+
+func (c *Component) beginDispute(alert *journal.Alert, now time.Time) {
+	h := c.mutableHandover()
+	oldest := c.Epoch
+	if i := slices.IndexFunc(c.Sessions, Session.hadTerm); i >= 0 {
+		oldest = c.Sessions[i].Epoch
+	}
+	h.Disputes = slices.DeleteFunc(h.Disputes, func(d dispute) bool { return d.Epoch < oldest })
+	if i := len(h.Disputes) - maxDisputes; i >= 0 && h.Disputes[i].Epoch == c.Epoch {
+		h.Disputes = slices.Delete(h.Disputes, i, i+1)
+	}
+	holders, _, _ := strings.Cut(alert.Reason, bothReport)
+	h.Disputes = append(h.Disputes, dispute{Epoch: c.Epoch, Holders: holders, Since: now})
+}
+
+func (c *Component) endDispute(now time.Time) {
+	if all := c.handoverState().Disputes; len(all) > 0 {
+		all[len(all)-1].Until = now
+	}
+}
+
+const bothReport = " both report that they "
+
+func (d *decider) updateTwoHoldersAlert() {
+	const over = "one of the two has let go, was replaced or is silent"
+	second, t := d.secondHolder(), d.component.Term
+	if second == "" {
+		d.clearAlert(alertTwoHolders, over, 0)
+		return
+	}
+	alert := &journal.Alert{Name: alertTwoHolders, Subject: fmt.Sprintf("%s@%d", second, t.Epoch)}
+	if second == t.Candidate {
+		alert.Reason = "two processes named " + second + bothReport + "lead; look for a fork or a copy of that replica, and stop one"
+	} else {
+		alert.Reason = t.Candidate + " and " + second + bothReport + "hold the lock, and " + t.Candidate +
+			" is published; look at the lock, and stop the one that has lost it"
+	}
+	d.raiseAlertAbout(alert, t.Epoch, alert.Reason, over)
+}
+
+// secondHolder returns the name of a living process that works beside a living leader, or "".
+func (d *decider) secondHolder() string {
+	c, t, h := d.component, d.component.Term, d.component.handoverState()
+	if t == nil || t.Released {
+		return ""
+	}
+	lives := func(name string) bool {
+		k := d.group.Candidates[name]
+		return k != nil && k.Joined != 0 && k.Silent == nil
+	}
+	for _, o := range h.Overlaps {
+		if o.Beside != t.Epoch {
+			continue
+		}
+		if s := c.endedSession(o.Session); s != nil && lives(s.Candidate) && lives(t.Candidate) {
+			return s.Candidate
+		}
+	}
+	until := h.Twin.Until
+	if isAlertActive(c.Alerts, alertTwoHolders) { // nobody could repeat the finding while journald was away
+		until = maxTime(until, d.liveness.ResumedAt.Add(d.group.twinLifetime()))
+	}
+	if h.Twin.Epoch == t.Epoch && !d.deadlinePassed(until) {
+		return t.Candidate
+	}
+	return ""
+}

@@ -1,0 +1,41 @@
+// Package view derives the current leaders from the journal, and decides on
+// elections, yields and alerts. docs/internals/rules.md has all rules.
+//
+// The view is a state machine that only records can change. Even its own
+// decisions take effect by going through the journal:
+//
+//	journal --> View.Apply --> state --> View.Decide --> proposals
+//	   ^                                                     |
+//	   +-------------- appended by the projector ------------+
+//
+// The projector is the loop that drives this cycle. One instance of it acts at
+// a time, and announces that with a takeover record.
+//
+// The view after record n depends only on the records 1 to n (invariant
+// DeterministicView). It uses no clock, no random numbers and no backend. So a
+// journal that is replayed a year later gives the same view, with the same
+// hash. Rules that depend on a time use the times of the records, which
+// decrease only at a [ClockStep].
+//
+// A View is not safe for concurrent use, but several goroutines may read it
+// while none changes it. [Group] and [Component] are not copies. Read them
+// before the next Apply, and do not change them.
+//
+// # Files by topic
+//
+// Most topics have both halves of a rule: methods of recordApplier apply a record, and methods of decider propose one.
+//
+//	state         state, view, snapshot, validate, hash, termindex, timestamp, parked, excerpt, dryrun
+//	deciding      decide, ruletable, workqueue, batches, liveness
+//	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, earlyconfirm, lateterm, twoholders, conflict
+//	candidates    membership, fitness, obstacles, silence, departure, failures, failingterms
+//	elections     elections, doubt, balance, jobs
+//	yields        yields, yieldlimit, sharedfault, safetransfer, standback, steering, forcedelection
+//	targets       push, observe, owner, guarded
+//	observers     observedlock, interruption, mutex, workload, causes
+//	availability  availability, wanted, gap, lapse, silentleader, restore, accounts, hindsight
+//	orders        orders, approvals, schedule, dropped, mute, forget
+//	time          clock, redate, dates, reportedtime
+//	alerts        alerts and alert_*, which read all of the above, while those never read an alert
+//	versions      rules, newerrules, deprecated, and old*, which only earlier records and released clients need
+package view
