@@ -183,8 +183,8 @@ type Core struct {
 	// policyPending has the groups with a configured policy that is on its
 	// way to the journal.
 	policyPending map[string]bool
-	// republishing counts the confirmations of rule Republish that are on their way, by group.
-	republishing map[string]int
+	// republishing has the withdrawals for which a confirmation of rule Republish is on its way.
+	republishing map[*withdrawal]bool
 
 	// shorterLeases has the groups whose lease was shortened, with the time of
 	// their next check by this instance's own clock.
@@ -206,10 +206,10 @@ type Core struct {
 // pendingBatch identifies the group or writer that is waiting for a batch to be
 // applied.
 type pendingBatch struct {
-	group         string  // group, if the batch has a decision
-	groupVersion  uint64  // version of the group when the decision was made
-	writer        *writer // writer, if the batch has push records
-	republishesIn string  // group, if the batch has a confirmation of rule Republish
+	group         string      // group, if the batch has a decision
+	groupVersion  uint64      // version of the group when the decision was made
+	writer        *writer     // writer, if the batch has push records
+	republishes   *withdrawal // if the batch has a confirmation of rule Republish
 	hasLapseNotes bool
 }
 
@@ -254,7 +254,7 @@ func (c *Core) reset() {
 		storedBatches:       map[uint64]uint64{},
 		pendingDecisions:    map[string]bool{},
 		policyPending:       map[string]bool{},
-		republishing:        map[string]int{},
+		republishing:        map[*withdrawal]bool{},
 		shorterLeases:       map[string]time.Duration{},
 		needsPolicyCheck:    map[string]bool{},
 		groupBackoffUntil:   map[string]time.Time{},
@@ -732,11 +732,7 @@ func (c *Core) batchApplied(id, sequence uint64) {
 		}
 	}
 
-	if b.republishesIn != "" {
-		if c.republishing[b.republishesIn]--; c.republishing[b.republishesIn] == 0 {
-			delete(c.republishing, b.republishesIn)
-		}
-	}
+	delete(c.republishing, b.republishes)
 	if b.hasLapseNotes {
 		c.pendingLapseNotes--
 	}

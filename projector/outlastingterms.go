@@ -1,6 +1,7 @@
 package projector
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/leadership-journal/journald/internal/lib/ending"
@@ -25,8 +26,8 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 	var data journal.Data
 	var batch pendingBatch
 	if c.deservesItsAddress(w) { // the writers wait for it, so that the targets don't lose the address meanwhile
-		data, batch.republishesIn = reconfirmation(t, w.component.Intent.Before), g.Name
-		c.republishing[g.Name]++
+		data, batch.republishes = reconfirmation(t, w.component.Intent.Before), w
+		c.republishing[w] = true
 	} else if reason := c.whyRevoke(w); reason != "" {
 		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason}
 	} else {
@@ -37,6 +38,17 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
 		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
 	}})
+}
+
+// awaitsRepublish reports whether a write to an object would remove an address that is about to be confirmed again.
+func (c *Core) awaitsRepublish(o Object) bool {
+	for w := range c.republishing {
+		spec, name := w.group.TargetSpec(o.Target), w.component.Name
+		if w.group.Name == o.Group && cmp.Or(o.Component, name) == name && (spec == nil || spec.Shows(name)) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *withdrawal) hasLeftTermOpen() bool {

@@ -197,6 +197,55 @@ func TestOvertakenForgetNeverReachesTheTarget(t *testing.T) {
 	})
 }
 
+// fullForConfirms is a journal in which the projector finds no room for a confirmation.
+type fullForConfirms struct {
+	*stream.Log
+	hasRoom atomic.Bool
+}
+
+func (l *fullForConfirms) Append(ctx context.Context, events ...journal.Event) ([]journal.Ack, error) {
+	if events[0].Data.Kind() == "confirm" && !l.hasRoom.Load() {
+		return nil, journal.ErrFull
+	}
+	return l.Log.Append(ctx, events...)
+}
+
+// rule Republish
+func TestUnstoredRepublishHoldsUpNoOtherComponent(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l, targets := &fullForConfirms{Log: openLog(t)}, map[string]*watchedTarget{"rest": newTarget(), "api": newTarget()}
+		specs := []journal.Target{
+			{Name: "rest", Kind: "memory", Components: []string{"rest"}}, {Name: "api", Kind: "memory", Components: []string{"api"}},
+		}
+		created, err := projector.New(projector.Config{
+			Instance: "journald-0", Log: l, Lease: l.NewLease(5 * time.Second), Logger: slog.New(slog.DiscardHandler),
+			Settings: projector.Settings{
+				Defaults: policy.Default(), Groups: map[string]projector.Group{"g": {Policy: policy.Default(), Targets: specs}},
+			},
+			Connect: func(_ string, spec journal.Target) (projector.Target, error) { return targets[spec.Name], nil },
+		})
+		require.NoError(t, err)
+		p := run(t, created)
+		p.waitActive(t)
+		lead(t, l.Log, "rest", "S1", "http://a")
+		targets["rest"].await(t, "rest", "http://a")
+		order := event("forget", "rest", &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"})
+		order.Source = "operator/alice"
+		p.Read(func(v *view.View) { order.Time = v.Component("g", "rest").Term.Since })
+		acks, err := l.Append(t.Context(), order)
+		require.NoError(t, err)
+
+		lead(t, l.Log, "api", "S2", "http://b")
+		targets["api"].await(t, "api", "http://b")
+		virtual.Advance(time.Minute)
+		require.NotNil(t, targets["rest"].Show().Entries["rest"], "the address of a working leader stays")
+		l.hasRoom.Store(true)
+		virtual.Advance(time.Minute)
+		require.Greater(t, targets["rest"].Show().Sequence, acks[0].Sequence)
+		require.NotNil(t, targets["rest"].Show().Entries["rest"])
+	})
+}
+
 func TestTapRunsBeforeReaders(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		l := openLog(t)

@@ -233,7 +233,7 @@ func (c *Core) startQueuedWrites(target string, now time.Time, work *Work) {
 	for n := queue.Len(); n > 0 && queue.Len() > 0 && !c.atWriteLimit(target); n-- {
 		w := queue.First()
 		queue.Remove(w)
-		if c.view.Sequence() < w.minViewSequence || c.awaitsNewPolicy(w.object.Group) || c.republishing[w.object.Group] > 0 {
+		if c.view.Sequence() < w.minViewSequence || c.awaitsNewPolicy(w.object.Group) || c.awaitsRepublish(w.object) {
 			blocked = append(blocked, w)
 			continue
 		}
