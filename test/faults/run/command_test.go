@@ -54,6 +54,24 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
+func TestLastCandidateWarnsOfThePage(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, `groups: [{name: previews, policy: {election: managed, optional: true}}]`))
+	require.Regexp(t, "this will page.*`journald forget shop/web`.*--wait", u.run(0, "run shop/web -- true"))
+	require.NotContains(t, u.run(0, "run ci/step --wait 1m -- true"), "will page")
+	require.NotContains(t, u.run(0, "run previews/web -- true"), "will page")
+
+	a := u.start("run shop/web --name a -- sh -c", trapper).says("works")
+	b := u.start("run shop/web --name b -- sh -c", trapper)
+	u.await("get candidates shop", " b ")
+	u.run(0, "mute shop --for 1h")
+	for _, p := range []*process{a, b} {
+		p.says("works").signal(syscall.SIGTERM)
+		require.Equal(t, 15, p.exit())
+		require.NotContains(t, p.String(), "will page")
+	}
+}
+
 // Before the first term of a group, only a join shows that rule ManagedOnRequest does not apply.
 func TestOtherElectionsAreLeftAlone(t *testing.T) {
 	t.Parallel()

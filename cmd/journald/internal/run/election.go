@@ -20,7 +20,6 @@ import (
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/leaselock"
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/podname"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/lib/witness"
@@ -43,17 +42,10 @@ func (o *runCommand) newElection() (election, error) {
 	if o.Server != "" && !strings.HasPrefix(o.Server, "http") {
 		return nil, fmt.Errorf("--server %s is not an HTTP URL, such as http://127.0.0.1:8086", o.Server)
 	}
-	if o.lease != "" {
+	if o.instances = o.newInstances(); o.lease != "" {
 		return o.newLeaseElection()
 	}
-	e := &managedElection{runCommand: o}
-	for server := range strings.SplitSeq(o.Server, ",") {
-		e.instances = append(e.instances, &cli.Remote{
-			Process: o.Process, Server: strings.TrimSpace(server), Timeout: time.Second,
-			TokenFile: o.TokenFile, CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile,
-		})
-	}
-	return e, nil
+	return &managedElection{o}, nil
 }
 
 func (w *will) connect(ctx context.Context, logger *slog.Logger) (client.Client, error) {
@@ -193,7 +185,6 @@ func (o *runCommand) whileReady(ctx context.Context, t *candidate.Term, work fun
 // managedElection lets journald elect.
 type managedElection struct {
 	*runCommand
-	instances []*cli.Remote
 }
 
 func (e *managedElection) contend(ctx context.Context, lead leadFunc) error {
@@ -203,17 +194,12 @@ func (e *managedElection) contend(ctx context.Context, lead leadFunc) error {
 	})
 }
 
-func (e *managedElection) leader(ctx context.Context) (name string, err error) {
-	for _, instance := range e.instances {
-		var c api.Component
-		if err = instance.Get(ctx, cli.ComponentPath(e.group, e.component), &c); err == nil {
-			if c.State == "confirmed" && c.Term != nil {
-				name = c.Term.Candidate
-			}
-			break
-		}
+func (e *managedElection) leader(ctx context.Context) (string, error) {
+	c, err := e.readComponent(ctx)
+	if err != nil || c.State != "confirmed" || c.Term == nil {
+		return "", err
 	}
-	return name, err
+	return c.Term.Candidate, nil
 }
 
 // leaseElection lets a Kubernetes Lease decide, and reports to journald if there is one.

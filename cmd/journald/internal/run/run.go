@@ -57,6 +57,7 @@ type runCommand struct {
 	stopSignal            syscall.Signal // 0 without the flag
 
 	logger          *slog.Logger
+	instances       []*cli.Remote // one for each URL in --server
 	end             context.CancelCauseFunc
 	cause           func() error // of the end, or nil
 	turn            turn
@@ -276,6 +277,9 @@ func (o *runCommand) run(ctx context.Context) error {
 
 	o.logger.Info("standing by", "group", o.group, "component", o.component, "candidate", o.name)
 	err = e.contend(ctx, func(term context.Context, h *holding) error { return o.lead(ctx, term, h, signals) })
+	if !o.isJob && o.Server != "" {
+		o.warnIfLast(ctx)
+	}
 	if exit := o.exit.Load(); err == nil && exit != nil {
 		return errors.Join(*exit, cli.ErrReported)
 	}
