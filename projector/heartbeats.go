@@ -92,6 +92,7 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 	defer p.mu.Unlock()
 	if u.watchStarted {
 		p.core.HeartbeatWatchStarted()
+		p.listensSince = time.Now()
 	}
 	if u.watchLost {
 		p.core.HeartbeatWatchLost()

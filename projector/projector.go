@@ -56,6 +56,7 @@ type Projector struct {
 
 	firstSequence        uint64    // sequence of the first record to read from the log
 	startedAt            time.Time // start of this instance's own clock
+	listensSince         time.Time // start of the present watch of the heartbeats; guarded by mu
 	lastRecordReceivedAt time.Time // time at which the newest record arrived
 	targetsChanged       bool      // a policy has changed the targets, so their watches must be updated
 

@@ -123,7 +123,19 @@ func (p *Projector) Verdict(sequence uint64) (v view.Verdict, reason string, ok 
 func (p *Projector) ReadLive(read func(v *view.View, now time.Time, live view.Liveness)) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	read(p.core.View(), p.now(), p.core.shownLiveness())
+	live := p.core.shownLiveness()
+	live.HasMissedReports = p.hasMissedReports
+	read(p.core.View(), p.now(), live)
+}
+
+// hasMissedReports implements [view.Liveness.HasMissedReports]. A standby knows that too.
+func (p *Projector) hasMissedReports(h view.Holder) bool {
+	last := p.core.lapses.renewals[alive.Key{Group: h.Group, Candidate: h.Candidate}]
+	if !last.isReport || last.proof.incarnation != h.Incarnation || !p.core.leases.watchesHeartbeats {
+		return false
+	}
+	unheardFor := min(time.Since(last.proof.heardAt), time.Since(p.listensSince), p.now().Sub(p.core.resumedAt))
+	return unheardFor >= 3*time.Duration(p.core.View().Group(h.Group).Policy.Lease.RenewEvery)
 }
 
 // LeaseUsed returns the part of its lease that has passed since this instance saw

@@ -20,6 +20,7 @@ type renewal struct {
 	revision uint64
 	stored   time.Time // see [alive.Change]
 	lease    time.Duration
+	isReport bool // a request to the route lock or campaign has written it
 
 	proof, formerProof proof // of the newest incarnation, and of the one before
 }
@@ -59,6 +60,7 @@ func (l renewalLog) heartbeatReceived(c *alive.Change, g *view.Group) {
 	}
 	storedSpacing := c.Stored.Sub(r.stored)
 	r.at, r.revision, r.stored, r.lease = c.Received, c.Revision, c.Stored, time.Duration(c.Lease)
+	r.isReport = c.Link != 0
 
 	switch spacing := c.Received.Sub(r.proof.heardAt); {
 	case c.Incarnation != r.proof.incarnation:

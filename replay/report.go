@@ -347,7 +347,7 @@ func (t *Timeline) reportDecision(r *journal.Record, state *componentState) {
 			Causes: t.stateBefore.decisionCauses,
 		})
 	case *journal.Transfer, *journal.Exclude, *journal.Include, *journal.Pause,
-		*journal.Resume, *journal.Policy, *journal.Reject, *journal.Schedule:
+		*journal.Resume, *journal.Mute, *journal.Unmute, *journal.Policy, *journal.Reject, *journal.Schedule:
 		t.reportOrder(d, "")
 	}
 }

@@ -146,6 +146,10 @@ func reasonOf(data journal.Data) string {
 		return d.Reason
 	case *journal.Resume:
 		return d.Reason
+	case *journal.Mute:
+		return d.Reason
+	case *journal.Unmute:
+		return d.Reason
 	case *journal.Policy:
 		return d.Reason
 	}

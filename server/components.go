@@ -59,9 +59,12 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 		Component:    *c,
 		Paused:       g.Paused,
 		PausedTill:   g.PausedTill,
-		GroupAlerts:  g.Alerts,
+		Mute:         row.Mute,
+		GroupMute:    g.MuteAt(nil, now),
+		GroupAlerts:  g.OpenAlerts(nil, now, live),
 		Eligibility:  g.RankCandidates(c, now, live),
 	}
+	out.Alerts = row.Alerts
 
 	// Eligibility is ordered by rank, but Candidates by name.
 	names := make([]string, 0, len(out.Eligibility))
@@ -88,13 +91,18 @@ func componentState(g *view.Group, c *view.Component, now time.Time, live view.L
 // componentRow summarizes a component for a list. The row is a copy, so it
 // stays valid after the view is unlocked.
 func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liveness) api.ComponentRow {
+	state := tracker.StateOf(g, c, live, now)
 	row := api.ComponentRow{
 		Group:     g.Name,
 		Component: c.Name,
 		Phase:     c.Phase(),
 		Leader:    service.IntentInfo(c),
-		Alerts:    slices.Clone(c.Alerts),
+		Alerts:    g.OpenAlerts(c, now, live),
+		Mute:      g.MuteAt(c, now),
 		Schedule:  c.Schedule(),
+
+		Availability: state.Availability, UnobservedSince: state.UnknownSince, UnobservedReason: state.UnknownReason,
+		Released: state.HasStopped, LeaseExpired: state.HasLeaseExpired, MissedReports: state.HasMissedReports, LastHeard: state.LastHeard,
 	}
 	if t := c.Term; t != nil {
 		row.Epoch = t.Epoch
@@ -102,8 +110,6 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		row.Session = t.Session
 		row.Since = t.Since
 		row.Ready = service.Readiness(c)
-		row.Released = service.HolderHasStopped(g, t)
-		row.LeaseExpired = service.LeaseExpired(g, c, live)
 		row.ForcedTransfer = t.Forced
 		row.Unhealthy = holderFault(g, c)
 		if k := g.Candidates[t.Candidate]; k != nil {
@@ -116,19 +122,11 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		}
 	}
 
-	row.UnobservedSince = g.UnobservedSince(c)
-	if i := c.OpenInterruption(); i != nil && !row.UnobservedSince.IsZero() {
-		row.UnobservedReason = i.Reason
-	}
-	if c.Term != nil && !row.LeaseExpired && !live.UnprovenSince(g, c.Term, now).IsZero() {
-		row.UnobservedSince, row.UnobservedReason = live.UnprovenSince(g, c.Term, now), "this instance has seen no renewal since"
-	}
-	row.Availability, _ = tracker.PresentOf(g, c, live, now).Availability(g, c)
 	if row.Availability == view.Down && !c.LeaderlessSince.IsZero() {
 		row.LeaderlessSince, row.Vacancy = c.LeaderlessSince, c.Vacancy().End
 		row.Overdue = now.Sub(c.LeaderlessSince) >= time.Duration(g.Policy.LeaderlessAfter)
 	}
-	if row.LastHeard = g.LastHeard(c, live); !row.LastHeard.IsZero() {
+	if !row.LastHeard.IsZero() {
 		row.Unheard = now.Sub(row.LastHeard) > time.Duration(g.Policy.Health.StaleAfter)
 	}
 	if last := c.LastEndedTerm(); last != nil && c.Term == nil {

@@ -60,7 +60,7 @@ func (s *Server) findings(ctx context.Context, reader *history.Moment, scope gro
 	})
 	list.Sort()
 	list.More = max(len(list.Findings)-scope.limit, 0)
-	list.Findings = list.Findings[:len(list.Findings)-list.More]
+	list.Findings, list.Muted = list.Findings[:len(list.Findings)-list.More], list.Muted[:min(len(list.Muted), scope.limit)]
 	return list, err
 }
 

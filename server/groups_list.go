@@ -149,7 +149,7 @@ func (s *Server) listGroups(
 		case scope.component == "":
 			l.addGroup(g, scope.cursor)
 		default:
-			row := groupRow(g)
+			row := groupRow(g, now)
 			row.Components = append(row.Components,
 				componentRow(g, g.Components[scope.component], now, live))
 			page.Groups = append(page.Groups, row)
@@ -213,9 +213,9 @@ func candidateRowCount(g *view.Group, candidate *view.Candidate) int {
 // addGroup adds the rows of g that follow the position after. If they do not
 // all fit, it sets the cursor of the next page.
 func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
-	row := groupRow(g)
+	row := groupRow(g, l.now)
 	if !after.groupHasMoreRows {
-		row.Alerts = slices.Clone(g.Alerts) // only on the group's first page
+		row.Alerts = g.OpenAlerts(nil, l.now, l.liveness) // only on the group's first page
 	}
 
 	end := groupsPosition{
@@ -269,12 +269,13 @@ func hasFailingTarget(c *view.Component) bool {
 
 // groupRow returns the row of a group without alerts, candidates and
 // components.
-func groupRow(g *view.Group) api.GroupRow {
+func groupRow(g *view.Group, now time.Time) api.GroupRow {
 	return api.GroupRow{
 		Name:       g.Name,
 		Version:    g.Version,
 		Paused:     g.Paused,
 		PausedTill: g.PausedTill,
+		Mute:       g.MuteAt(nil, now),
 		Candidates: []api.CandidateRow{},
 		Components: []api.ComponentRow{},
 	}

@@ -133,13 +133,11 @@ func requestedLeader(vr *history.Moment, r *http.Request) (leader *api.Leader, e
 			err = notFound
 			return
 		}
-		leader = service.CurrentLeader(g, c, live)
+		state := tracker.StateOf(g, c, live, now)
+		leader = service.CurrentLeader(g, c, &state)
 		leader.Sequence, leader.AsOf = vr.NewestRecord, vr.AsOf
 		if leader.State == service.LeaderConfirmed {
-			leader.LastHeard = g.LastHeard(c, live)
-			if state, since := tracker.PresentOf(g, c, live, now).Availability(g, c); state == view.NotKnown {
-				leader.State, leader.LastHeard = service.LeaderUnknown, since
-			}
+			leader.LastHeard = state.LastHeard
 		}
 	})
 	return leader, err

@@ -124,6 +124,9 @@ func fillOrderEnvelope(ctx context.Context, e *journal.Event, signed api.Signatu
 	if id := access.FromContext(ctx); id != nil {
 		e.SetActor(id.Name)
 	}
+	if journal.AsOrder(e.Data) == nil { // a withdraw without an actor would be a service's
+		return api.InvalidEvents(api.At(api.NoIndex, &journal.FieldError{Field: "actor", Problem: "is missing"}))
+	}
 	// Without an actor there is no source. The placeholder lets validation
 	// report the missing actor, which is the actual mistake.
 	e.Source = cmp.Or(journal.SourceOf(e.Data), "operator/unnamed")
@@ -147,6 +150,8 @@ func orderExpiry(data journal.Data) time.Time {
 	case *journal.Exclude:
 		return d.Until
 	case *journal.Pause:
+		return d.Until
+	case *journal.Mute:
 		return d.Until
 	}
 	return time.Time{}

@@ -64,6 +64,11 @@ func (s *Server) routes() []route {
 		// Orders of operators.
 		{"POST", component + "/transfer", s.orderHandler("transfer"), requiredRight{access.Order, namedGroup}},
 		{"POST", component + "/schedule", s.orderHandler("schedule"), requiredRight{access.Order, namedGroup}},
+		{"POST", component + "/withdraw", s.orderHandler("withdraw"), requiredRight{access.Order, namedGroup}},
+		{"POST", component + "/mute", s.orderHandler("mute"), requiredRight{access.Order, namedGroup}},
+		{"POST", component + "/unmute", s.orderHandler("unmute"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/mute", s.orderHandler("mute"), requiredRight{access.Order, namedGroup}},
+		{"POST", "/v1/groups/{group}/unmute", s.orderHandler("unmute"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/exclude", s.orderHandler("exclude"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/include", s.orderHandler("include"), requiredRight{access.Order, namedGroup}},
 		{"POST", "/v1/groups/{group}/pause", s.orderHandler("pause"), requiredRight{access.Order, namedGroup}},

@@ -3,17 +3,16 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
@@ -56,9 +55,9 @@ func TestServerRefusesToEndAnElectionUnderItsLeader(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRegistry(t)
 		r.play("restart; a publish grant shop/web candidate=a session=0")
-		require.Contains(t, r.try(plainForget).err, "a leads shop/web")
+		require.Contains(t, r.try(plainForget).err, "a is starting as the leader of shop/web")
 		r.play("wait 1m; alice forget shop/web; a leads shop/web 1; wait 1m")
-		require.Contains(t, r.try(plainForget).err, "a leads shop/web")
+		require.Regexp(t, "a leads shop/web.*sends no signs of life.*publish revoke", r.try(plainForget).err)
 
 		// Without the role candidate, only the source tells who speaks.
 		const endsJob = "root publish withdraw shop/job-1 session=j ends=true reason=gone --source candidate/b"
@@ -76,7 +75,9 @@ func TestForgetBeforeThePageOfAKilledService(t *testing.T) {
 		r.play("restart; b publish join shop candidate=b incarnation=1 components=api; b publish leave shop candidate=b incarnation=1")
 		r.play("%s; wait 5s", agentJoins)
 		r.campaignOnce("b")
-		require.Contains(t, r.try("alice forget shop --all").err, "a leads shop/web")
+		refusal := r.try("alice forget shop --all").err
+		require.Contains(t, refusal, "a is starting as the leader of shop/web")
+		require.NotContains(t, refusal, "revoke", "that would elect the dead process again")
 		require.Contains(t, r.try("alice get leaders").out, "shop/api", "a refusal ends nothing")
 
 		r.play("wait 17s") // b has won by its last lease, and that has run out too
@@ -88,17 +89,54 @@ func TestForgetBeforeThePageOfAKilledService(t *testing.T) {
 
 // campaignOnce joins shop/web, and sends a single heartbeat.
 func (r *registry) campaignOnce(name string) {
-	token, err := os.ReadFile(filepath.Join(r.dir, name))
-	require.NoError(r.t, err)
-	url := "http://" + r.journald.Address() + "/v1/groups/shop/components/web/campaign"
 	body := fmt.Sprintf(`{"candidate": %q, "incarnation": "2", "address": "x:80", "waitMs": 0}`, name)
-	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodPost, url, strings.NewReader(body))
-	require.NoError(r.t, err)
-	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(r.t, err)
-	require.NoError(r.t, response.Body.Close())
-	require.Equal(r.t, http.StatusOK, response.StatusCode)
+	r.request(name, "POST", "/v1/groups/shop/components/web/campaign", body)
+}
+
+// reportLock lets a report that it holds the lock of shop/web, three times in five seconds. It returns the last cursor.
+func (r *registry) reportLock(cursor string) string {
+	for range 3 {
+		var answer api.LockResult
+		body := fmt.Sprintf(`{"candidate": "a", "incarnation": "1", "address": "a:80", "session": "1", "waitMs": 0, "cursor": %q}`, cursor)
+		require.NoError(r.t, json.Unmarshal([]byte(r.request("a", "POST", "/v1/groups/shop/components/web/lock", body)), &answer))
+		cursor = answer.Cursor
+		r.play("wait 1.5s")
+	}
+	return cursor
+}
+
+func TestForgetAcceptsALeaderThatHasMissedThreeReports(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.play("restart")
+		cursor := r.reportLock("")
+		r.play("wait 10s")
+		refusal := r.try("alice forget shop/web")
+		requireExit(t, refusal, cli.ExitConflict, "a leads shop/web")
+		require.NotContains(t, refusal.err, "revoke")
+
+		r.play("restart; wait 10s")
+		requireExit(t, r.try("alice forget shop/web"), cli.ExitConflict, "a leads shop/web")
+		r.reportLock(cursor)
+		r.play("b leads shop/api 1; wait 15s")
+		requireExit(t, r.try("alice forget shop --all"), cli.ExitConflict, "b leads shop/api")
+		require.Contains(t, r.try("alice get leaders").out, "shop/web", "a refusal ends nothing")
+		r.play("alice forget shop/web; wait 5m")
+		require.Empty(t, r.alerts("shop", "web"))
+	})
+}
+
+func TestForgottenElectionLeavesNoTraces(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.addGroup("configured", "web", policy.Default())
+		r.play("restart; a leads shop/web 1; %s; wait 1m; alice forget shop/web", webStops)
+		require.Regexp(t, `^GROUP.*\nconfigured .*\n$`, r.try("alice get groups").out)
+		require.Contains(t, r.try("alice get groups --ended").out, "shop")
+
+		r.play("wait 1m; a publish grant shop/web candidate=a session=2; wait 30ms; a publish confirm shop/web candidate=a session=2 address=a")
+		require.NotContains(t, r.try("alice why shop/web").out, "Nobody led for", "it would be 30 ms of two minutes")
+	})
 }
 
 // Rule Republish.

@@ -92,6 +92,8 @@ func ownEvent(subject, role string) *nats.Msg {
 		"include":  `"candidate":"x",` + order,
 		"pause":    order,
 		"resume":   order,
+		"mute":     `"until":"2100-01-01T00:00:00Z",` + order,
+		"unmute":   order,
 		"policy":   `"policy":{},` + order,
 	}[kind]
 	if kind == "withdraw" && role == "operator" {

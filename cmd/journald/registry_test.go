@@ -2,16 +2,20 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/sim"
@@ -153,4 +157,47 @@ func quickPolicy(approvals ...string) policy.Policy {
 	p := policy.Default()
 	p.Health.StaleAfter, p.Lease.RenewEvery, p.Approvals.Orders = policy.Duration(6*time.Second), policy.Duration(time.Second), approvals
 	return p
+}
+
+// addWebhook returns a function for what a receiver has got since the last call, such as "alert NoLeader shop/web".
+func (r *registry) addWebhook() (news func() string) {
+	var mu sync.Mutex
+	var got []string
+	hook := virtual.HTTPServer(r.t, http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
+		var message struct {
+			Data map[string][]map[string]any `json:"data"`
+		}
+		if err := json.UnmarshalRead(request.Body, &message); err != nil {
+			r.t.Error(err)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		for _, n := range message.Data["notifications"] {
+			got = append(got, fmt.Sprintf("%s %s %s/%s", n["kind"], n["alert"], n["group"], n["component"]))
+		}
+	}))
+	r.config.Settings.Notifications.Receivers = []config.Receiver{{Name: "pager", Kind: "webhook", URL: hook.URL, Events: []string{"alert"}}}
+	return func() string {
+		mu.Lock()
+		defer mu.Unlock()
+		all := strings.Join(got, "; ")
+		got = nil
+		return all
+	}
+}
+
+// request sends a request with the token of an identity, and returns the body of its answer.
+func (r *registry) request(identity, method, path, body string) string {
+	token, err := os.ReadFile(filepath.Join(r.dir, identity))
+	require.NoError(r.t, err)
+	request, err := http.NewRequestWithContext(r.t.Context(), method, "http://"+r.journald.Address()+path, strings.NewReader(body))
+	require.NoError(r.t, err)
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(r.t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(r.t, err)
+	require.Equal(r.t, http.StatusOK, response.StatusCode, "%s", text)
+	return string(text)
 }

@@ -2,9 +2,7 @@ package main
 
 import (
 	"bytes"
-	"io"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,17 +50,7 @@ func (r *registry) rules() (rules int) {
 
 // reminders returns the texts that must name an unfinished upgrade.
 func (r *registry) reminders() []string {
-	token, err := os.ReadFile(filepath.Join(r.dir, "alice"))
-	require.NoError(r.t, err)
-	request, err := http.NewRequestWithContext(r.t.Context(), http.MethodGet, "http://"+r.journald.Address(), nil)
-	require.NoError(r.t, err)
-	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(r.t, err)
-	defer response.Body.Close()
-	page, err := io.ReadAll(response.Body)
-	require.NoError(r.t, err)
-	return []string{string(page), r.try("alice status").out, r.try("alice check").out, r.try("alice check -o json").out}
+	return []string{r.request("alice", "GET", "/", ""), r.try("alice status").out, r.try("alice check").out, r.try("alice check -o json").out}
 }
 
 func requireExit(t *testing.T, got result, code int, text string) {

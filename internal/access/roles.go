@@ -19,7 +19,7 @@ const (
 	Read    Verb = "read"    // leaders, candidates, events
 	Speak   Verb = "speak"   // events and heartbeats of a candidate, by the candidate itself
 	Publish Verb = "publish" // events about leaders, by other services
-	Order   Verb = "order"   // transfer, exclude, include, pause, resume, withdraw
+	Order   Verb = "order"   // transfer, exclude, include, pause, resume, mute, unmute, withdraw
 	Audit   Verb = "audit"   // exports, proofs and snapshots of the whole journal
 	Admin   Verb = "admin"   // policies and the configuration
 )

@@ -143,6 +143,8 @@ type ComponentRow struct {
 	LastHeard time.Time `json:"lastHeard,omitzero"`
 	// Unheard tells that this is longer ago than the policy's staleAfter.
 	Unheard bool `json:"unheard,omitzero"`
+	// MissedReports is set if the holder has missed three lock reports, so that `forget` takes it to be gone.
+	MissedReports bool `json:"missedReports,omitzero"`
 
 	// Availability is led, down, unknown or not-wanted.
 	Availability view.Availability `json:"availability,omitzero"`
@@ -181,6 +183,7 @@ type ComponentRow struct {
 	ForcedTransfer bool          `json:"forced,omitzero"`
 	Targets        []TargetState `json:"targets,omitempty"`
 	Alerts         []view.Alert  `json:"alerts,omitempty"`
+	Mute           *view.Mute    `json:"mute,omitzero"` // its own or its group's, whichever lasts longer
 }
 
 // Intent is the leader info that the targets must show.
@@ -269,6 +272,7 @@ type GroupRow struct {
 	Candidates []CandidateRow `json:"candidates"`
 	Components []ComponentRow `json:"components"`
 	Alerts     []view.Alert   `json:"alerts,omitempty"` // excludes those of the components
+	Mute       *view.Mute     `json:"mute,omitzero"`
 }
 
 // CandidateRow is the state of a candidate in a list.
@@ -355,6 +359,8 @@ type Component struct {
 	// Eligibility tells whether each candidate can be elected, the best first.
 	Eligibility []view.Eligibility `json:"chances,omitempty"`
 	GroupAlerts []view.Alert       `json:"groupAlerts,omitempty"` // alerts of the group
+	Mute        *view.Mute         `json:"mute,omitzero"`         // as in a [ComponentRow]
+	GroupMute   *view.Mute         `json:"groupMute,omitzero"`
 	view.Component
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/leadership-journal/journald/view"
 )
 
 // Remarks returns a short phrase for each thing about the component that needs
@@ -13,7 +15,10 @@ import (
 func (r *ComponentRow) Remarks() []string {
 	var remarks []string
 	for _, a := range r.Alerts {
-		remarks = append(remarks, a.Name+": "+a.Reason)
+		remarks = append(remarks, AlertLabel(a)+": "+a.Reason)
+	}
+	if r.Mute != nil {
+		remarks = append(remarks, DescribeMute(r.Mute))
 	}
 	if y := r.Yield; y != nil {
 		remarks = append(remarks, "told to step down"+withPrefix(" for ", y.To)+": "+y.Reason)
@@ -44,14 +49,17 @@ func (r *ComponentRow) Remarks() []string {
 	return remarks
 }
 
-// Remarks returns a short phrase for a pause and for each alert of the group.
+// Remarks returns a short phrase for a pause, a mute and each alert of the group.
 func (g *GroupRow) Remarks() []string {
 	var remarks []string
 	if g.Paused {
 		remarks = append(remarks, "paused"+formatUntil(g.PausedTill, "it is resumed"))
 	}
+	if g.Mute != nil {
+		remarks = append(remarks, DescribeMute(g.Mute))
+	}
 	for _, a := range g.Alerts {
-		remarks = append(remarks, a.Name+": "+a.Reason)
+		remarks = append(remarks, AlertLabel(a)+": "+a.Reason)
 	}
 	return remarks
 }
@@ -75,6 +83,19 @@ func (c *CandidateRow) Remarks() []string {
 	addIf(len(c.StoppingComponents) > 0, "has not reported that it stopped %s", strings.Join(c.StoppingComponents, ","))
 	addIf(c.CheckFailures > 0, "%s: %s", c.FailingCheck, c.FailureReason)
 	return remarks
+}
+
+// AlertLabel returns the name of an alert, with a mark if it is muted.
+func AlertLabel(a view.Alert) string {
+	if a.IsMuted() {
+		return a.Name + "(muted)"
+	}
+	return a.Name
+}
+
+// DescribeMute tells who has announced maintenance, until when and why.
+func DescribeMute(m *view.Mute) string {
+	return "muted until " + formatTime(m.Until) + " by " + m.Actor + ": " + m.Reason
 }
 
 // HealthSummary describes the candidate's health, with the number of failures

@@ -284,9 +284,9 @@ func (m *Metrics) trackComponent(g *view.Group, c *view.Component) {
 		m.components[key].track.Resume(m.view, g, c)
 		return
 	}
-	for _, a := range c.Alerts {
-		m.overflowAlertsByComponent[key] = append(m.overflowAlertsByComponent[key], a.Name)
-		m.overflowAlertCounts[a.Name]++
+	for name := range unmutedAlerts(c.Alerts) {
+		m.overflowAlertsByComponent[key] = append(m.overflowAlertsByComponent[key], name)
+		m.overflowAlertCounts[name]++
 	}
 }
 

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/service/status"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
@@ -137,6 +139,7 @@ type scrape struct {
 	now             time.Time // by the log's clock
 	knownUntil      time.Time // by the clock of this instance
 	report          status.Report
+	liveness        view.Liveness
 
 	viewIsCurrent bool // the view is recent enough to name leaders
 
@@ -186,10 +189,10 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 
 	// The view's lock must be taken before that of the metrics, as it is when
 	// the projector reports a record.
-	p.ReadLive(func(v *view.View, now time.Time, _ view.Liveness) {
+	p.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
 		s.metrics.mu.Lock()
 		defer s.metrics.mu.Unlock()
-		state.view, state.now = v, now
+		state.view, state.now, state.liveness = v, now, live
 		state.addComponents(s.metrics)
 		for _, m := range s.definitions {
 			m.collect(state, func(value float64, labels ...string) {
@@ -272,7 +275,7 @@ func collectObserverOutages(s *scrape, send sendSampleFunc) {
 
 func collectUnknownLeaders(s *scrape, send sendSampleFunc) {
 	for _, c := range s.components {
-		if state, _ := s.view.Group(c.group).Availability(c.Component); state == view.NotKnown {
+		if tracker.StateOf(s.view.Group(c.group), c.Component, s.liveness, s.now).Availability == view.NotKnown {
 			send(1, c.group, c.Name)
 		}
 	}
@@ -308,15 +311,25 @@ func healthValue(rank string) float64 {
 	return -1
 }
 
+func unmutedAlerts(alerts []view.Alert) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, a := range alerts {
+			if !a.IsMuted() && !yield(a.Name) {
+				return
+			}
+		}
+	}
+}
+
 func collectAlerts(s *scrape, send sendSampleFunc) {
 	for _, g := range s.view.Groups() {
-		for _, a := range g.Alerts {
-			send(1, a.Name, g.Name, "")
+		for name := range unmutedAlerts(g.Alerts) {
+			send(1, name, g.Name, "")
 		}
 	}
 	for _, c := range s.components {
-		for _, a := range c.Alerts {
-			send(1, a.Name, c.group, c.Name)
+		for name := range unmutedAlerts(c.Alerts) {
+			send(1, name, c.group, c.Name)
 		}
 	}
 	for name, n := range s.overflowAlertCounts {

@@ -1,10 +1,8 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
@@ -70,16 +68,24 @@ func (f *feed) addAll(ctx context.Context, batch []journal.Record) (all []*notif
 // add applies the next record, and returns its notifications.
 func (f *feed) add(ctx context.Context, r *journal.Record) (found []*notification, err error) {
 	var shown uint64 // the record of the component's leader info so far
-	if _, c := f.timeline.View().Lookup(r); c != nil && c.Intent != nil {
+	g, c := f.timeline.View().Lookup(r)
+	if c != nil && c.Intent != nil {
 		shown = c.Intent.Sequence
 	}
+	wasMuted := isAboutMutedAlert(r, g, c)
 	f.entries = f.entries[:0]
 	if err := f.timeline.Add(r); err != nil {
 		return nil, err
 	}
 	f.remember(r)
 
-	c := f.timeline.View().Component(r.Event.Group, r.Event.Component)
+	g, c = f.timeline.View().Lookup(r)
+	if isMuted := isAboutMutedAlert(r, g, c); wasMuted || isMuted {
+		if _, isUnmute := r.Event.Data.(*journal.Unmute); isMuted || !isUnmute {
+			return nil, nil // nobody hears of its start, and so nobody needs its all-clear
+		}
+		return f.unmuted(ctx, r, g, c)
+	}
 	for _, e := range f.entries {
 		if n := f.notificationOf(e, shown); n != nil && f.wants(n) {
 			if err := f.complete(ctx, n); err != nil {
@@ -143,34 +149,6 @@ func (f *feed) predecessor(confirmed *replay.Entry, shown uint64) (previous stri
 	notes := c.Term.Notes
 	isKnownHolding := notes != nil && notes.Continues != 0 && shown >= notes.Continues
 	return previous, confirmed.Attempts > 0 && !isKnownHolding && !c.IsJob()
-}
-
-// activeAlerts returns a notification for each alert that has not ended, the oldest first.
-func (f *feed) activeAlerts(ctx context.Context, wants func(*notification) bool) (active []*notification, err error) {
-	add := func(group, component string, alerts []view.Alert) {
-		for _, a := range alerts {
-			n := &notification{
-				Kind: kindAlert, Sequence: a.Sequence, Time: a.Since, Group: group, Component: component, Alert: a.Name, Reason: a.Reason,
-			}
-			if wants(n) {
-				active = append(active, n)
-			}
-		}
-	}
-	for name, g := range f.timeline.View().Groups() {
-		add(name, "", g.Alerts)
-		for _, c := range g.Components {
-			add(name, c.Name, c.Alerts)
-		}
-	}
-
-	slices.SortFunc(active, func(a, b *notification) int { return cmp.Compare(a.Sequence, b.Sequence) })
-	for i := range active {
-		if err := f.complete(ctx, active[i]); err != nil {
-			return nil, err
-		}
-	}
-	return active, nil
 }
 
 func (f *feed) find(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {

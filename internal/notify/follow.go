@@ -57,7 +57,7 @@ func (f *feed) follow(ctx context.Context, lock sync.Locker, use func([]*notific
 }
 
 // skipLoss goes on at the next snapshot, since an operator has accepted that the next records are lost.
-// It returns the alerts that were raised in between and are still active.
+// It returns the alerts that were raised or unmuted in between and are still active.
 func (f *feed) skipLoss(ctx context.Context) ([]*notification, error) {
 	snapshots, err := f.opts.Archive.List(ctx)
 	if err != nil {
@@ -74,8 +74,14 @@ func (f *feed) skipLoss(ctx context.Context) ([]*notification, error) {
 		}
 		if err == nil && v.Sequence() > from {
 			f.opts.Logger.WarnContext(ctx, "the notifications of lost records are skipped", "after", from, "upTo", v.Sequence())
+			isKnown := map[uint64]bool{}
+			for _, n := range f.allOpenAlerts() {
+				isKnown[n.Sequence] = true
+			}
 			f.startAt(v)
-			return f.activeAlerts(ctx, func(n *notification) bool { return n.Sequence > max(from, f.after) && f.wants(n) })
+			return f.activeAlerts(ctx, func(n *notification) bool {
+				return !isKnown[n.Sequence] && (n.Sequence > f.after || f.after <= from) && f.wants(n)
+			})
 		}
 	}
 	return nil, fmt.Errorf("no snapshot follows record %d: %w", from, api.ErrLost)

@@ -174,3 +174,23 @@ func TestRunOfAJobIsNoNews(t *testing.T) {
 		i.awaitText("/v1/groups?group=cron", `"job":true`)
 	})
 }
+
+// Alertmanager gets the open alerts again each minute.
+func TestAlertmanagerGetsNoMutedAlert(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newReceiver(t, "alertmanager", config.Alertmanager)
+		r.Events = []string{"alert"}
+		c := settings(t, r)
+		c.Defaults.Policy.LeaderlessAfter = policy.Duration(30 * time.Second)
+		i := start(t, c)
+		i.elect("shop", "a")
+		mute := event("shop", "", &journal.Mute{Until: time.Now().Add(5 * time.Minute), Order: journal.Order{Actor: "alice", Reason: "test"}})
+		mute.Source = "operator/alice"
+		i.publish(mute, event("shop", "web", revoke("a", "shutdown")))
+		virtual.Advance(7 * time.Minute)
+		requests := r.await(2, http.StatusOK)
+		require.False(t, requests[0].at.Before(mute.Data.(*journal.Mute).Until))
+		require.Contains(t, string(requests[0].body), `"alertname":"NoLeader"`)
+		require.Contains(t, string(requests[1].body), `"alertname":"NoLeader"`)
+	})
+}

@@ -3,11 +3,10 @@ package service
 import (
 	"cmp"
 	"maps"
-	"slices"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
 )
@@ -24,36 +23,22 @@ const (
 	LeaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
 )
 
-// CurrentLeader returns the leader of a component. Its state is lapsed if the holder's lease or lock
+// CurrentLeader returns the leader of a component in a state. It is lapsed if the holder's lease or lock
 // has expired, and unknown if the election is not observed or the holder is silent.
-func CurrentLeader(g *view.Group, c *view.Component, live view.Liveness) *api.Leader {
+func CurrentLeader(g *view.Group, c *view.Component, s *tracker.State) *api.Leader {
 	leader := leaderOf(g, c)
-	switch state, since := g.Availability(c); {
-	case state == view.NotKnown && (c.FromObserver() || c.IsFromBackup()):
+	switch {
+	case s.Availability == view.NotKnown && (c.FromObserver() || c.IsFromBackup()):
 		leader.State = LeaderUnknown
 	case leader.State != LeaderConfirmed:
-	case state == view.Down && c.Vacancy().End == journal.EndLapsed, LeaseExpired(g, c, live):
+	case s.Availability == view.Down && c.Vacancy().End == journal.EndLapsed, s.HasLeaseExpired:
 		leader.State = LeaderLapsed
-	case state == view.NotKnown: // the holder has reported its term, and with LastHeard it keeps its traffic
-		leader.State, leader.LastHeard = LeaderUnknown, since
-	case state != view.Led && !leader.Released && leader.Ready != "false": // either field already says that the holder does not work
+	case s.Availability == view.NotKnown: // the holder has reported its term, and with LastHeard it keeps its traffic
+		leader.State, leader.LastHeard = LeaderUnknown, s.Since
+	case s.Availability != view.Led && !leader.Released && leader.Ready != "false": // either field already says that it does not work
 		leader.State = LeaderWithdrawn
 	}
 	return leader
-}
-
-// LeaseExpired reports whether the holder of c's term, which must be open, has
-// lost its lease. Leases exist only in groups where journald runs the election.
-// The active instance finds the expiry in live; a standby learns of it from the
-// alert NoLeader.
-func LeaseExpired(g *view.Group, c *view.Component, live view.Liveness) bool {
-	if g.Policy.Election != policy.Managed {
-		return false
-	}
-
-	// Only the oldest rules don't note the stop. Under newer ones the alert may outlast the start of a working leader.
-	isDown := c.Term.Confirmed && c.Term.Began == 0 && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })
-	return live.HasLapsed(g, c.Term) || isDown || (c.Term.Stopped != 0 && !HolderHasStopped(g, c.Term))
 }
 
 // HolderHasStopped reports whether the holder of an open term has released it,

@@ -139,8 +139,12 @@ func decisionsOf(p *view.Proposal, outcomes []view.Outcome) (decisions []api.Dec
 			d.Candidate, d.Reason = e.Candidate, e.Reason
 		case *journal.Resume:
 			d.Reason = e.Reason
+		case *journal.Unmute:
+			d.AlertName, d.Reason = e.Alert, e.Reason
 		case *journal.Stale:
 			d.Candidate = e.Candidate
+		case *journal.Watch:
+			continue // a note on the signs of life, which no order causes
 		}
 		decisions = append(decisions, d)
 	}

@@ -156,7 +156,7 @@ func (s *Service) MayReadRecord(p *Part, r *journal.Record) bool {
 func (s *Service) concernsComponents(p *Part, e *journal.Event) (concerns bool) {
 	var candidate string
 	switch d := e.Data.(type) {
-	case *journal.Pause, *journal.Resume, *journal.Alert, *journal.Clear:
+	case *journal.Pause, *journal.Resume, *journal.Mute, *journal.Unmute, *journal.Alert, *journal.Clear:
 		return true
 	case *journal.Join:
 		return len(p.Components(e.Group, d.Components)) > 0

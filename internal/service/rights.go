@@ -210,7 +210,8 @@ func rightForEvent(data journal.Data) access.Verb {
 	case *journal.Confirm, *journal.Ready, *journal.Release, *journal.Retry,
 		*journal.Join, *journal.Leave, *journal.Health, *journal.Watch:
 		return access.Publish
-	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Reject:
+	case *journal.Transfer, *journal.Schedule, *journal.Exclude, *journal.Include, *journal.Pause, *journal.Resume, *journal.Reject,
+		*journal.Mute, *journal.Unmute:
 		if decision, _ := journal.DecisionOf(d); decision == nil {
 			return access.Order
 		}

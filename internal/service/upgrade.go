@@ -105,6 +105,8 @@ func featureOf(data journal.Data) (name string, needed feature.Feature) {
 		return "policy.optional", feature.WantedLeaders
 	case isPolicy && d.Adopts != "":
 		return "adopt", feature.OwnedTargets
+	case data.Kind() == "mute", data.Kind() == "unmute":
+		return data.Kind(), feature.Mutes
 	}
 	return "", 0
 }

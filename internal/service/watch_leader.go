@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -42,10 +43,11 @@ func (s *Service) WatchLeader(ctx context.Context, out Sink, key Key) {
 // refreshLeader reads the leader from the view. It also notices an expired
 // lease, for which there is no record.
 func (s *Service) refreshLeader(key Key, topic *leaderTopic) {
-	s.opts.Projector.ReadLive(func(v *view.View, _ time.Time, live view.Liveness) {
+	s.opts.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
+		live.Proven = nil // no record would tell a watcher that this instance sees renewals again
 		leader := vacantLeader(key)
-		if g := v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
-			leader = CurrentLeader(g, g.Components[key.Component], live)
+		if g, c := v.Group(key.Group), v.Component(key.Group, key.Component); c != nil {
+			leader = CurrentLeader(g, c, new(tracker.StateOf(g, c, live, now)))
 		}
 		leader.Sequence = v.Sequence()
 
@@ -165,7 +167,7 @@ func (l *leaderTopics) update(r *journal.Record, g *view.Group, c *view.Componen
 	// Heartbeats are not available here, so a leader with an expired lease may
 	// look confirmed. Keep reporting the expiry until refreshLeader sees a
 	// renewal.
-	leader := CurrentLeader(g, c, view.Liveness{})
+	leader := CurrentLeader(g, c, new(tracker.StateOf(g, c, view.Liveness{}, r.Time)))
 	wasLapsed := t.leader.State == LeaderLapsed && t.leader.Epoch == leader.Epoch
 	if wasLapsed && leader.State == LeaderConfirmed {
 		leader.State = LeaderLapsed

@@ -2,11 +2,13 @@ package service
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -56,7 +58,8 @@ func (w *world) streamed(key Key) api.Leader {
 // leader returns the leader in the view.
 func (w *world) leader(key Key) *api.Leader {
 	if g := w.v.Group(key.Group); g != nil && g.Components[key.Component] != nil {
-		return CurrentLeader(g, g.Components[key.Component], view.Liveness{})
+		c := g.Components[key.Component]
+		return CurrentLeader(g, c, new(tracker.StateOf(g, c, view.Liveness{}, time.Time{})))
 	}
 	return vacantLeader(key)
 }

@@ -10,6 +10,9 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/ending"
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/internal/lib/shell"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -61,8 +64,8 @@ func (s *Service) withdrawalRefusal(e *journal.Event, earlier []journal.Event) (
 			if endsTermOfAnother(g, c, e) {
 				why = fmt.Sprintf("%s may still lead %s, so only that candidate or an operator can end the election", c.Term.Candidate, eventScope(e))
 			}
-		case isRenewing && !LeaseExpired(g, c, live) && isInOffice(g, c, now):
-			why = ending.StillLeads(c.Term.Candidate, eventScope(e), c.Term.Session)
+		case isRenewing:
+			why = forgetRefusal(g, c, new(tracker.StateOf(g, c, live, now)), eventScope(e), v.Rules())
 		}
 	})
 	return why
@@ -89,16 +92,27 @@ func revokes(events []journal.Event, e *journal.Event, t *view.Term) bool {
 	})
 }
 
-// isInOffice reports whether the journal has the holder of the open term as working or starting.
-func isInOffice(g *view.Group, c *view.Component, now time.Time) bool {
-	t := c.Term
-	if g.OutlivesAgent(c, now) {
-		return true
+// forgetRefusal returns why the holder of the open term keeps an operator from ending the election, or "".
+func forgetRefusal(g *view.Group, c *view.Component, s *tracker.State, subject string, rules int) string {
+	const wait = ". If it is gone, wait until journald has noticed that"
+	holder := c.Term.Candidate
+	switch {
+	case s.OutlivesAgent:
+		return holder + " keeps reporting that it holds the lock of " + subject + ", although its agent has left; stop it first" + wait
+	case s.HasMissedReports, s.HasLeaseExpired:
+		return ""
+	case s.IsStarting:
+		return holder + " is starting as the leader of " + subject + "; stop it first" + wait
+	case s.IsUnproven:
+		return holder + " may still lead " + subject + ", since its lease has not expired; stop it first" + wait
+	case s.Availability != view.Led:
+		return ""
+	case s.LastHeard.IsZero() && (g.Policy.Election == policy.Managed || feature.SignsOfLife.In(rules)):
+		return ending.StillLeads(holder, subject) + wait
 	}
-	if c.HasEnded() || HolderHasStopped(g, t) || t.HasLapsed() || !g.UnobservedSince(c).IsZero() {
-		return false
-	}
-	return t.Confirmed || now.Sub(t.Since) < time.Duration(g.Policy.ConfirmWithin)
+	// Only here is a revoke safe advice. In a managed group it would elect the dead process again.
+	revoke := shell.Command("journald publish revoke", subject, "session="+c.Term.Session, "reason=lost")
+	return ending.StillLeads(holder, subject) + ". It sends no signs of life, so if it is gone, end its term with `" + revoke + "`"
 }
 
 // endsTermOfAnother reports whether a service's withdraw would end the election under the open term of somebody else.

@@ -15,6 +15,9 @@ type Downtime struct {
 	IsKnown     bool   // the election was observed all the time
 	After       Ending // of the leader before, if the downtime lay between the two
 	Delays      []Delay
+
+	// IsAfterIdleTime is set if nobody had led before it either, but no leader was wanted, as after a `forget`.
+	IsAfterIdleTime bool
 }
 
 // Delay is something that has made a downtime long.
@@ -64,6 +67,10 @@ func (r *Reader) Downtime() *Downtime {
 	// Under the rules before Downtime only an observer's records have the times of the work.
 	if d.Since.IsZero() || (c.Term.Began == 0 && r.Find(c.Epoch).Event.Role() != journal.RoleObserver) {
 		return nil
+	}
+	d.IsAfterIdleTime = !before.Until.IsZero() && d.Since.Sub(before.Until) >= view.LongWait
+	if d.IsAfterIdleTime && d.Until.Sub(d.Since) < view.LongWait {
+		return nil // the moment that an election takes would pass for the whole outage
 	}
 	d.IsKnown = g.ObservedDuration(c, d.Period) >= d.Until.Sub(d.Since)-time.Millisecond && r.WasObservedAt(d.Since)
 	if d.IsKnown && last != nil && d.Until.Sub(d.Since) >= view.LongWait {

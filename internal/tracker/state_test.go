@@ -1,10 +1,12 @@
-package service
+package tracker_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -13,7 +15,7 @@ import (
 func TestLeaderWorksDespiteNoLeader(t *testing.T) {
 	g := &view.Group{Policy: policy.Policy{Election: policy.Managed}}
 	c := &view.Component{Term: &view.Term{Confirmed: true, Began: 1}, Alerts: []view.Alert{{Name: "NoLeader"}}}
-	require.False(t, LeaseExpired(g, c, view.Liveness{}))
+	require.False(t, tracker.StateOf(g, c, view.Liveness{}, time.Time{}).HasLeaseExpired)
 	c.Term.Stopped = 2
-	require.True(t, LeaseExpired(g, c, view.Liveness{}))
+	require.True(t, tracker.StateOf(g, c, view.Liveness{}, time.Time{}).HasLeaseExpired)
 }

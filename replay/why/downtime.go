@@ -34,6 +34,8 @@ func (b *answerBuilder) addDowntime() {
 
 func (b *answerBuilder) addPastDowntime(length time.Duration) {
 	switch ending := b.downtime.After; {
+	case b.downtime.IsAfterIdleTime:
+		b.addPoint("downtime", nil, "Nobody led for %s after a leader was wanted again.", words.Duration(length))
 	case ending.End == journal.EndUnmeasured, ending.IsUnmeasured:
 		b.addPoint("downtime", nil, "Nobody led for at least %s.", words.Duration(length))
 		b.DowntimeAtLeast = true

@@ -363,7 +363,13 @@ func (b *answerBuilder) addLockDelay() {
 
 // addAlerts adds the active alerts of the component, and those of its group that concern it.
 func (b *answerBuilder) addAlerts() {
-	for _, a := range slices.Concat(b.component.Alerts, slices.DeleteFunc(slices.Clone(b.group.Alerts), b.isAboutOthers)) {
+	now := cmp.Or(b.inquiry.Now, b.AsOf)
+	if m := b.group.MuteAt(b.component, now); m != nil {
+		b.addPoint("muted", []citation{{m.Sequence, "it announces maintenance"}},
+			"New alerts are muted%s. %s ordered that at %s: %s.", words.Until(m.Until), m.Actor, b.timeOf(m.Sequence), m.Reason)
+	}
+	ofGroup := slices.DeleteFunc(b.group.OpenAlerts(nil, now, b.tracker.Live), b.isAboutOthers)
+	for _, a := range append(b.group.OpenAlerts(b.component, now, b.tracker.Live), ofGroup...) {
 		cited := []citation{{a.Sequence, "it raised the alert"}}
 		raised, _ := b.inquiry.getOrRequest(a.Sequence)
 		for _, cause := range causesOf(raised.event.Data) {
@@ -372,8 +378,11 @@ func (b *answerBuilder) addAlerts() {
 				cited = append(cited, citation{cause, "the alert " + a.Name + " followed from it"})
 			}
 		}
-		b.addPoint("alert", cited, "The alert %s has been firing since %s: %s.",
-			a.Name, words.Time(a.Since), a.Reason)
+		state := "firing"
+		if a.IsMuted() {
+			state = "open, but muted,"
+		}
+		b.addPoint("alert", cited, "The alert %s has been %s since %s: %s.", a.Name, state, words.Time(a.Since), a.Reason)
 	}
 }
 

@@ -110,6 +110,9 @@ func (f *Fold) referencedRecords() []uint64 {
 	}
 
 	roots := append(alertRecords(g.Alerts), g.Configured, g.PausedBy, g.LastPause.Ordered, g.LastPause.Resumed, takeover)
+	if g.Mute != nil {
+		roots = append(roots, g.Mute.Sequence)
+	}
 	for _, p := range g.Pending {
 		roots = append(roots, p.Sequence)
 	}
@@ -150,6 +153,9 @@ func componentRecords(c *view.Component) []uint64 {
 	roots := append(alertRecords(c.Alerts), c.Epoch, c.CauseRecord(c.Epoch))
 	if c.Intent != nil {
 		roots = append(roots, c.Intent.Sequence, earlyConfirm(c))
+	}
+	if h := c.Handover; h != nil && h.Mute != nil {
+		roots = append(roots, h.Mute.Sequence)
 	}
 	roots = append(roots, c.Evidence.Sequences()...)
 	if t := c.Term; t != nil {

@@ -35,7 +35,13 @@ func (f *Finding) About() string {
 type List struct {
 	Findings []Finding `json:"findings"`
 	More     int       `json:"more,omitzero"` // so many were left out at the end
+
+	// Muted has each mute, under the name Muted, and the findings that it holds back. They need no look.
+	Muted []Finding `json:"muted,omitempty"`
 }
+
+// MuteName is the name under which [List.Muted] has a mute itself.
+const MuteName = "Muted"
 
 // AddOwn adds faults of journald itself. That of the targets only sums up those of the components.
 func (l *List) AddOwn(concerns ...api.Concern) {

@@ -15,12 +15,14 @@ import (
 type judge struct {
 	*List
 	group *api.GroupRow
+	muted map[string]bool // by component, and "" for the group itself
 }
 
 // AddGroup adds the findings of a group, whose row must have all candidates of its components. Each alert
-// stands as the receivers have got it. The other findings are warnings, and give way to their alert once that is due.
+// stands with its present text. The other findings are warnings, and give way to their alert once that is due.
 func (l *List) AddGroup(g *api.GroupRow) {
-	j := judge{l, g}
+	j := judge{l, g, map[string]bool{}}
+	j.addMutes()
 	j.addAlerts("", g.Alerts, time.Time{})
 	j.addUnobserved()
 	if g.Paused && g.PausedTill.IsZero() {
@@ -47,15 +49,38 @@ func hasAlert(alerts []view.Alert, names ...string) bool {
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// warn returns the new finding, which is valid until the next one is added.
+// add returns the new finding, which is valid until the next one is added.
+func (j judge) add(name, component, says string, isMuted bool) *Finding {
+	list := &j.Findings
+	if isMuted {
+		list = &j.Muted
+	}
+	*list = append(*list, Finding{Severity: api.Warning, Name: name, Group: j.group.Name, Component: component, Says: says})
+	return &(*list)[len(*list)-1]
+}
+
+// warn adds a finding that is no alert. It has no recorded start, so a mute holds it back even if it is older.
 func (j judge) warn(name, component, says string) *Finding {
-	j.Findings = append(j.Findings, Finding{Severity: api.Warning, Name: name, Group: j.group.Name, Component: component, Says: says})
-	return &j.Findings[len(j.Findings)-1]
+	return j.add(name, component, says, j.muted[component])
+}
+
+func (j judge) addMutes() {
+	whole := j.group.Mute
+	if j.muted[""] = whole != nil; whole != nil {
+		j.add(MuteName, "", api.DescribeMute(whole), true)
+	}
+	for i := range j.group.Components {
+		if c := &j.group.Components[i]; c.Mute != nil {
+			if j.muted[c.Component] = true; whole == nil || whole.Sequence != c.Mute.Sequence {
+				j.add(MuteName, c.Component, api.DescribeMute(c.Mute), true)
+			}
+		}
+	}
 }
 
 func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince time.Time) {
 	for _, a := range alerts {
-		f := j.warn(a.Name, component, a.Reason)
+		f := j.add(a.Name, component, a.Reason, a.IsMuted())
 		f.Severity, f.Since = api.AlertSeverity(a.Name), a.Since
 		if a.Name == "NoLeader" && !leaderlessSince.IsZero() && leaderlessSince.Before(a.Since) {
 			f.Since = leaderlessSince
@@ -71,7 +96,7 @@ func (j judge) addUnobserved() {
 	var count int
 	var last *api.ComponentRow
 	for i := range j.group.Components {
-		if c := &j.group.Components[i]; !c.Ended && !c.Unwanted && !c.UnobservedSince.IsZero() && !isTold(c.Alerts) {
+		if c := &j.group.Components[i]; !c.Ended && !c.Unwanted && !c.UnobservedSince.IsZero() && !isTold(c.Alerts) && c.Mute == nil {
 			count, last = count+1, c
 		}
 	}
@@ -126,7 +151,7 @@ func (j judge) addTargets(c *api.ComponentRow) {
 			says = "shows a leader that the journal does not have; journald leaves it to you to remove the entry"
 		}
 		if says != "" {
-			j.warn("TargetOutOfSync", c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "))
+			j.add("TargetOutOfSync", c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "), false) // like TargetFailing
 		}
 	}
 }

@@ -2,10 +2,8 @@
 package ending
 
 import (
-	"fmt"
 	"slices"
 
-	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -20,9 +18,8 @@ func IsForget(data journal.Data) bool {
 }
 
 // StillLeads explains why such an order is refused.
-func StillLeads(candidate, subject, session string) string {
-	return fmt.Sprintf("%s leads %s; stop it first. If it is gone, wait until journald has noticed that, "+
-		"or end its term with `%s`", candidate, subject, shell.Command("journald publish revoke", subject, "session="+session, "reason=lost"))
+func StillLeads(candidate, subject string) string {
+	return candidate + " leads " + subject + "; stop it first"
 }
 
 // IsInUse reports whether journald writes a target for a component, and has not retired it.

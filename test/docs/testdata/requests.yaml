@@ -53,6 +53,17 @@ POST /v1/groups/{group}/pause:
   body: '{"actor": "operator", "reason": "maintenance"}'
 POST /v1/groups/{group}/resume:
   body: '{"actor": "operator", "reason": "maintenance is over"}'
+POST /v1/groups/{group}/components/{component}/withdraw:
+  query: "?dryRun=true"
+  body: '{"ends": true, "actor": "operator", "reason": "the service is retired"}'
+POST /v1/groups/{group}/components/{component}/mute:
+  body: '{"until": "2100-01-01T02:00:00Z", "actor": "operator", "reason": "database upgrade"}'
+POST /v1/groups/{group}/components/{component}/unmute:
+  body: '{"actor": "operator", "reason": "the upgrade is done"}'
+POST /v1/groups/{group}/mute:
+  body: '{"until": "2100-01-01T02:00:00Z", "actor": "operator", "reason": "network maintenance"}'
+POST /v1/groups/{group}/unmute:
+  body: '{"actor": "operator", "reason": "the network is back"}'
 DELETE /v1/members/{name}: {path: /v1/members/journald-2, status: "409", note: This server is not in a cluster.}
 POST /v1/upgrade: {body: '{"actor": "alice"}'}
 GET /v1/snapshots/{sequence}:

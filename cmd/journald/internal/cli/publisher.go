@@ -97,7 +97,7 @@ func (p *Publisher) addDefaults(kind string, event map[string]any) {
 		event[name] = time.Now().UnixMilli()
 	}
 	switch kind {
-	case "transfer", "schedule", "exclude", "include", "pause", "resume", "policy", "reject":
+	case "transfer", "schedule", "exclude", "include", "pause", "resume", "mute", "unmute", "policy", "reject":
 		if event["actor"] == nil {
 			event["actor"] = p.CurrentUser()
 		}

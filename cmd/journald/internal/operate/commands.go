@@ -17,6 +17,8 @@ func Commands(r *cli.Remote) []*cobra.Command {
 		newInclude(r),
 		newPause(r),
 		newResume(r),
+		newMute(r),
+		newUnmute(r),
 		newForget(r),
 		newAdopt(r),
 		newApprove(r),

@@ -79,9 +79,9 @@ func forgetEach(ctx context.Context, r *cli.Remote, group, component string, for
 		return err
 	}
 	for i := range rows {
-		// Only the server knows whether the holder of a grant has died. One without the field Detail does not judge that.
-		if state := rows[i].State(); state == "confirmed" || (state == "granted" && !rows[i].Overdue && rows[i].Detail == "") {
-			why := ending.StillLeads(rows[i].Candidate, group+"/"+rows[i].Component, rows[i].Session)
+		// A server without the field Detail accepts any such order.
+		if state := rows[i].State(); rows[i].Detail == "" && (state == "confirmed" || (state == "granted" && !rows[i].Overdue)) {
+			why := ending.StillLeads(rows[i].Candidate, group+"/"+rows[i].Component)
 			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf("nothing was stored: %s", cli.Printable(why))}
 		}
 	}
@@ -116,13 +116,10 @@ func forgetTheRest(ctx context.Context, r *cli.Remote, group string, rows []api.
 			return err
 		}
 		if !isDone && !slices.ContainsFunc(waiting, func(p api.PendingOrder) bool { return p.Component == rows[i].Component }) {
-			if rows[i].State() == "granted" { // a refusal should come before anything is ended
-				rest = slices.Insert(rest, 0, rows[i])
-			} else {
-				rest = append(rest, rows[i])
-			}
+			rest = append(rest, rows[i])
 		}
 	}
+	slices.SortStableFunc(rest, func(a, b api.ComponentRow) int { return refusalRank(&a) - refusalRank(&b) })
 	switch {
 	case len(rest) > 0:
 		return orderEach(r, rest, forget)
@@ -133,6 +130,17 @@ func forgetTheRest(ctx context.Context, r *cli.Remote, group string, rows []api.
 	}
 	fmt.Fprintln(r.Err, "No election is left to end.")
 	return nil
+}
+
+// refusalRank puts first what the server will refuse, and then what it may, so that a refusal comes before anything is ended.
+func refusalRank(row *api.ComponentRow) int {
+	switch {
+	case row.Candidate != "" && row.IsLed() && !row.MissedReports:
+		return 0
+	case row.Candidate != "":
+		return 1
+	}
+	return 2
 }
 
 // isForgotten reports whether an order would change nothing. An election that has ended by itself still has its objects.

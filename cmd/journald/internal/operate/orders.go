@@ -26,7 +26,7 @@ import (
 )
 
 // operatorCommand implements the commands by which an operator intervenes in
-// elections. These "orders" are transfer, exclude, include, pause and resume;
+// elections. These "orders" are transfer, exclude, include, pause, resume, mute and unmute;
 // approve and reject answer an order that needs a second person.
 //
 // Each order is stored in the journal with its actor and reason. The client
@@ -43,8 +43,8 @@ type operatorCommand struct {
 
 	group     string        // used by all orders except transfer
 	candidate string        // used by exclude and include
-	until     cli.WhenFlag  // used by exclude and pause
-	duration  time.Duration // used by exclude and pause, instead of until
+	until     cli.WhenFlag  // used by exclude, pause and mute
+	duration  time.Duration // used by exclude, pause and mute, instead of until
 
 	// These are used by transfer only.
 	to    string
@@ -135,7 +135,7 @@ func (o *operatorCommand) newCommand(n int, use, short, long, example string) *c
 		ValidArgsFunction: completeOrder(o.Remote, o.kind),
 		Args:              cobra.ExactArgs(n),
 		RunE: func(c *cobra.Command, args []string) error {
-			if !o.isAboutComponent() {
+			if !o.isAboutComponent(args[0]) {
 				return o.run(c.Context(), args)
 			}
 			return o.OrderWithShortName(c.Context(), args[0], func(name string) error { return o.run(c.Context(), []string{name}) })
@@ -175,8 +175,8 @@ func (o *operatorCommand) run(ctx context.Context, args []string) error {
 	return o.submit(ctx, path, args[0], o.eventAbout(args[0]))
 }
 
-func (o *operatorCommand) isAboutComponent() bool {
-	return o.kind == "transfer" || o.kind == "schedule"
+func (o *operatorCommand) isAboutComponent(scope string) bool {
+	return o.kind == "transfer" || o.kind == "schedule" || ((o.kind == "mute" || o.kind == "unmute") && strings.Contains(scope, "/"))
 }
 
 func (o *operatorCommand) eventAbout(scope string) cli.EventFunc {
@@ -269,7 +269,7 @@ func (o *operatorCommand) parseArgs(args []string) (string, error) {
 	if err := o.checkReason(); err != nil {
 		return "", err
 	}
-	if o.isAboutComponent() {
+	if o.isAboutComponent(args[0]) {
 		group, component, err := cli.ParseComponent(args[0])
 		return cli.ComponentPath(group, component) + "/" + o.kind, err
 	}

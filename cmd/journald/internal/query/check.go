@@ -44,6 +44,7 @@ type CheckReport struct {
 	Components int       `json:"components"`
 	Led        int       `json:"led"` // number of components with a confirmed leader
 	Concerns   []concern `json:"concerns"`
+	Muted      []concern `json:"muted,omitempty"`  // the mutes and what they hold back, which don't count for State
 	Upgrade    string    `json:"upgrade,omitzero"` // reminds of an unfinished one, which is no concern
 
 	code int // State as an exit code; set by summarize
@@ -68,7 +69,8 @@ func newCheck(r *cli.Remote) *cobra.Command {
 			"It warns of an unreachable member, a missing copy, a disconnected observer, a paused group, and\n" +
 			"a leader or a standby that can't work. It is critical if no instance\n" +
 			"is active, if no lease can be renewed, or if the journal is full.\n" +
-			"The severity of an alert is that of the rules for Prometheus in deploy/.\n\n" +
+			"The severity of an alert is that of the rules for Prometheus in deploy/. What `journald mute`\n" +
+			"holds back is listed, but does not change the exit code.\n\n" +
 			"Exit codes, as for a Nagios plugin:\n" +
 			"  0  OK\n" +
 			"  1  warning\n" +
@@ -182,6 +184,9 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 	for i := range list.Findings {
 		report.Concerns = append(report.Concerns, concernOf(&list.Findings[i]))
 	}
+	for i := range list.Muted {
+		report.Muted = append(report.Muted, concernOf(&list.Muted[i]))
+	}
 	return report, nil
 }
 
@@ -283,6 +288,9 @@ func (r *CheckReport) print(out *cli.Printer) error {
 			text.WriteString(c.State + ": " + c.text() + "\n")
 		}
 	}
+	for _, c := range r.Muted {
+		text.WriteString(mutedLine(c))
+	}
 	if r.Upgrade != "" {
 		text.WriteString("note: " + cli.Printable(r.Upgrade) + "\n")
 	}
@@ -295,8 +303,11 @@ func (r *CheckReport) print(out *cli.Printer) error {
 // summary returns the report in one line.
 func (r *CheckReport) summary() string {
 	if len(r.Concerns) == 0 {
-		return fmt.Sprintf("%d of %s with a confirmed leader, no alerts",
-			r.Led, cli.Plural(r.Components, "component"))
+		alerts := "no alerts"
+		if slices.ContainsFunc(r.Muted, func(c concern) bool { return c.Name != findings.MuteName }) {
+			alerts = "only muted alerts"
+		}
+		return fmt.Sprintf("%d of %s with a confirmed leader, %s", r.Led, cli.Plural(r.Components, "component"), alerts)
 	}
 	text := r.Concerns[0].text()
 	if more := len(r.Concerns) - 1; more > 0 {
@@ -305,12 +316,24 @@ func (r *CheckReport) summary() string {
 	return text
 }
 
-// text describes the concern in one line. It replaces "|", which starts the
-// performance data in the output of a Nagios plugin.
+// mutedLine describes a mute, or a concern that one holds back.
+func mutedLine(c concern) string {
+	if c.Name == findings.MuteName {
+		return "note: " + oneLine(c.About+" is "+c.Says) + "\n"
+	}
+	return "muted: " + c.text() + "\n"
+}
+
+// text describes the concern in one line.
 func (c *concern) text() string {
 	text := c.Name + ": " + c.Says
 	if c.About != "" {
 		text = c.Name + " of " + c.About + ": " + c.Says
 	}
+	return oneLine(text)
+}
+
+// oneLine also replaces "|", which starts the performance data in the output of a Nagios plugin.
+func oneLine(text string) string {
 	return strings.ReplaceAll(cli.Printable(cli.OneLine(text)), "|", "/")
 }

@@ -135,12 +135,15 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 		line("Departed", "%s, see `%s`", cli.Plural(departed, "candidate"), list)
 	}
 
+	if c.Mute != nil {
+		line("Alerts", "%s", api.DescribeMute(c.Mute))
+	}
 	for _, a := range c.GroupAlerts {
-		line("Alert of the group", "%s for %s: %s", a.Name, cli.FormatAge(a.Since, now), a.Reason)
+		line("Alert of the group", "%s for %s: %s", api.AlertLabel(a), cli.FormatAge(a.Since, now), a.Reason)
 	}
 
 	for _, a := range c.Alerts {
-		line("Alert", "%s for %s: %s", a.Name, cli.FormatAge(a.Since, now), a.Reason)
+		line("Alert", "%s for %s: %s", api.AlertLabel(a), cli.FormatAge(a.Since, now), a.Reason)
 	}
 
 	for _, a := range c.Anomalies {

@@ -65,7 +65,7 @@ func newGet(r *cli.Remote) *cobra.Command {
 	c.Flags().BoolVarP(&g.follow, "watch", "w", false,
 		"continue with changes until interrupted; events end at --to or --limit")
 	cli.AddAtFlag(c, &g.At)
-	c.Flags().BoolVar(&g.Ended, "ended", false, "leaders: also the elections that have ended")
+	c.Flags().BoolVar(&g.Ended, "ended", false, "leaders, groups: also the elections that have ended, and their groups")
 	c.Flags().BoolVar(&g.departed, "departed", false, "candidates: also those that have left or were replaced")
 	c.Flags().Var(&g.from, "from", "events, terms: since `WHEN`: "+cli.WhenForms)
 	c.Flags().Var(&g.to, "to", "events, terms: until `WHEN`, inclusive")
@@ -283,9 +283,9 @@ func alertText(alerts []view.Alert, withReasons bool) string {
 	var parts []string
 	for _, a := range alerts {
 		if withReasons {
-			parts = append(parts, a.String())
+			parts = append(parts, api.AlertLabel(a)+": "+a.Reason)
 		} else {
-			parts = append(parts, a.Name)
+			parts = append(parts, api.AlertLabel(a))
 		}
 	}
 	if withReasons {
@@ -314,13 +314,35 @@ func targetText(targets []api.TargetState) string {
 }
 
 func (g *getCommand) listGroups(ctx context.Context, group, _ string) (*cli.Listing, error) {
-	groups, err := g.Groups(ctx, group)
+	reader, hidesEnded := g.GroupReader, (g.format == "table" || g.format == "wide") && group == "" && !g.Ended && !g.follow
+	reader.Ended = g.Ended || hidesEnded
+	groups, err := reader.Groups(ctx, group)
 	if err != nil {
 		return nil, err
 	}
+	all := len(groups)
+	if hidesEnded {
+		groups = withoutEnded(groups)
+	}
 	l := cli.NewListing(groups, groupColumns(), func(r *api.GroupRow) string { return r.Name })
 	l.EmptyText = "There is no group yet. The first event creates one."
+	if all > len(groups) {
+		l.EmptyText, l.Footnote = "No group has an election.", "--ended also lists "+cli.Plural(all-len(groups), "group")+" whose elections have ended."
+	}
 	return l, nil
+}
+
+// withoutEnded drops the elections that have ended, and the groups that had nothing else. One that is only configured stays.
+func withoutEnded(groups []api.GroupRow) (rest []api.GroupRow) {
+	isTargetFailing := func(a view.Alert) bool { return a.Name == "TargetFailing" } // the server lists these in any case
+	for _, g := range groups {
+		elections := len(g.Components)
+		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return c.Ended && !slices.ContainsFunc(c.Alerts, isTargetFailing) })
+		if living, _ := api.Living(g.Candidates); elections == 0 || len(g.Components)+len(living)+len(g.Remarks()) > 0 {
+			rest = append(rest, g)
+		}
+	}
+	return rest
 }
 
 func groupColumns() []cli.Column[api.GroupRow] {

@@ -75,6 +75,9 @@ func findingsText(s *api.Status, read func() (*findings.List, error)) string {
 	} else if list.More > 0 {
 		fmt.Fprintf(&text, "and %d more, which `journald check` lists\n", list.More)
 	}
+	for i := range list.Muted {
+		text.WriteString(mutedLine(concernOf(&list.Muted[i])))
+	}
 	return text.String()
 }
 
