@@ -31,7 +31,10 @@
  * @property {{reason: string, to?: string, since: string}} [yield]
  * @property {TargetState[]} [targets]
  * @property {Alert[]} [alerts]
+ * @property {Mute} [mute] its own or its group's
+ * @property {boolean} [missedReports]
  */
+/** @typedef {{sequence: number, until: string, actor: string, reason: string}} Mute */
 /**
  * @typedef {object} Candidate
  * @property {string} group
@@ -52,7 +55,7 @@
  * @property {number} [failures]
  * @property {string} [reason]
  */
-/** @typedef {{name: string, paused?: boolean, pausedTill?: string, candidates: Candidate[], components: Row[], alerts?: Alert[]}} Group */
+/** @typedef {{name: string, paused?: boolean, pausedTill?: string, mute?: Mute, candidates: Candidate[], components: Row[], alerts?: Alert[]}} Group */
 /** @typedef {{sequence: number, asOf?: string, groups: Group[], next?: string}} Groups */
 /**
  * @typedef {object} Term

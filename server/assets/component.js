@@ -6,10 +6,10 @@ import { approvalsCard, readApprovals } from "./approvals.js";
 import { command } from "./command.js";
 import { card, fact, h, name, table, update } from "./dom.js";
 import { eventsTable, timeLink } from "./events.js";
-import { badge, findingItem, hasDeparted, healthBadge, observedMark, observedTarget, obstacleText, stateBadge } from "./findings.js";
+import { badge, findingItem, hasDeparted, healthBadge, mutedList, observedMark, observedTarget, obstacleText, stateBadge } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
-import { candidateOrders, orderButton, pauseButton } from "./order-dialog.js";
+import { candidateOrders, forgetButton, muteButton, orderButton, pauseButton } from "./order-dialog.js";
 import { age, duration, exact } from "./time.js";
 import { Timeline, timelineSlot } from "./timeline.js";
 import { holder, sentence } from "./words.js";
@@ -31,7 +31,7 @@ export class ComponentView {
   at;
   /** @type {import("./api.js").Candidate[] | undefined} */
   candidates;
-  mayTransfer = false;
+  mayOrder = false;
   mayOrderGroup = false;
 
   /**
@@ -73,7 +73,7 @@ export class ComponentView {
     const path = componentPath(group, component);
     // The first request restores a past view, and the others find it cached.
     const details = await get(path, { at }, signal);
-    const [list, why, history, approvals, { findings }] = await Promise.all([
+    const [list, why, history, approvals, found] = await Promise.all([
       get("/v1/groups", { group, component, at }, signal),
       get(path + "/why", { at }, signal),
       get(path + "/history", { at, limit: historyLength }, signal),
@@ -84,7 +84,7 @@ export class ComponentView {
     this.candidates = details.candidates;
     this.timeline.candidates = new Set([
       ...(this.candidates ?? []).map((k) => k.name), .../** @type {History} */ (history).terms.map((t) => t.candidate)]);
-    const render = () => this.render(list.groups[0], details, why, history, approvals, findings);
+    const render = () => this.render(list.groups[0], details, why, history, approvals, found);
     render();
     await Promise.all([this.timeline.read(all), all && this.readEvents(history)]);
     if (all || at) render();
@@ -92,7 +92,7 @@ export class ComponentView {
   }
 
   async readRights() {
-    [this.mayTransfer, this.mayOrderGroup] = await Promise.all(
+    [this.mayOrder, this.mayOrderGroup] = await Promise.all(
       [this.scope, { group: this.scope.group }].map((scope) => !this.at && mayOrder(scope, this.host.signal)));
   }
 
@@ -113,19 +113,22 @@ export class ComponentView {
    * @param {Why} why
    * @param {History} history
    * @param {import("./approvals.js").Approval[]} approvals
-   * @param {import("./findings.js").Finding[]} findings
+   * @param {import("./findings.js").Findings} found
    */
-  render(group, details, why, history, approvals, findings) {
+  render(group, details, why, history, approvals, { findings, muted }) {
     const { at, title } = this;
     const [row] = group.components;
     update(this.host.root,
       h("p", { class: "crumbs" }, h("a", { href: link({ at }) }, "All groups"), " › ", h("a", { href: link({ group: row.group, at }) }, row.group)),
       h("div", { class: "title" }, h("h1", {}, row.component),
         row.onlyObserved && observedMark(),
-        this.mayTransfer && !row.onlyObserved && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
+        this.mayOrder && !row.onlyObserved && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
+        this.mayOrder && [muteButton(this.scope, row.mute?.sequence !== group.mute?.sequence), forgetButton(row)],
+        this.mayOrderGroup && group.mute && muteButton({ group: row.group }, true),
         this.mayOrderGroup && (group.paused || !row.onlyObserved) && pauseButton(row.group, group.paused)),
       facts(row, history),
       findings.length > 0 && h("ul", { class: "findings", "data-key": "findings" }, findings.map((f) => findingItem(f))),
+      mutedList(muted),
       approvalsCard(approvals.filter((one) => (one.component ?? row.component) === row.component)),
       timelineSlot(),
       h("div", { class: "columns", "data-key": "columns" },

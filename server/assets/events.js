@@ -22,7 +22,7 @@ const until = (d) => (Date.parse(d.until) ? " until " + exact(Date.parse(d.until
 const plans = {
   grant: (d) => `${d.candidate} is elected`,
   revoke: (d) => (d.candidate ? `The term of ${d.candidate} ends` : "The term ends"),
-  withdraw: () => "The leader's address is withdrawn",
+  withdraw: (d) => (d.ends ? "End of the election" : "The leader's address is withdrawn"),
   yield: (d) => `The leader is told to step down${d.to ? " for " + d.to : ""}`,
   hold: () => "The leader keeps leading",
   stale: (d) => `The agent of ${d.candidate} is silent`,
@@ -34,6 +34,8 @@ const plans = {
   include: (d) => `Inclusion of ${d.candidate}`,
   pause: (d) => `Pause${until(d)}`,
   resume: () => "End of the pause",
+  mute: (d) => `Mute${until(d)}`,
+  unmute: (d) => (d.name ? `Alert ${d.name} is delivered` : "End of the mute"),
   policy: () => "New policy",
 };
 

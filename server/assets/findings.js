@@ -7,7 +7,7 @@ import { sentence } from "./words.js";
 /** @typedef {import("./api.js").Row} Row */
 /** @typedef {import("./api.js").Candidate} Candidate */
 /** @typedef {{severity: string, name: string, group?: string, component?: string, says: string, since?: string}} Finding */
-/** @typedef {{findings: Finding[], more?: number}} Findings the server has judged and ordered them */
+/** @typedef {{findings: Finding[], more?: number, muted?: Finding[]}} Findings the server has judged and ordered them */
 
 /**
  * Returns the observed target that shows a leader, if the journal has no term.
@@ -106,6 +106,17 @@ export const findingItem = (finding, subject) =>
     h("span", { class: "sign", role: "img", "aria-label": finding.severity }, finding.severity === "critical" ? "✕" : "!"),
     h("div", {}, h("b", { title: finding.name }, titleOf(finding)), " ", subject, finding.since && h("small", {}, " for ", age(finding.since)),
       h("p", {}, sentence(finding.says))));
+
+/**
+ * Returns the mutes and the findings that they hold back, if there are any.
+ * @param {Finding[] | undefined} muted
+ * @param {(finding: Finding) => HTMLElement | undefined} [subjectOf]
+ */
+export const mutedList = (muted, subjectOf) => Boolean(muted?.length) &&
+  h("ul", { class: "findings muted", "aria-label": "Muted", "data-key": "muted" }, muted?.map((finding) => h("li", { class: "faint" },
+    h("span", { class: "sign", role: "img", "aria-label": "muted" }, "–"),
+    h("div", {}, h("b", { title: finding.name }, finding.name === "Muted" ? "Maintenance" : titleOf(finding) + " (muted)"), " ", subjectOf?.(finding),
+      finding.since && h("small", {}, " for ", age(finding.since)), h("p", {}, sentence(finding.says))))));
 
 /** @param {import("./api.js").Obstacle} o */
 export function obstacleText(o) {

@@ -23,6 +23,7 @@ const terms = {
   "Term and epoch": "A term is one period of leadership. Its epoch is higher than all before, so a database can fence a former leader by it.",
   "Failover and handover": "In a failover the leader has failed. In a handover it has stepped down in order.",
   Downtime: "The time from when the old leader is last known to have worked until the next one works.",
+  Mute: "Announced maintenance. Alerts that begin during it page only if they are still open at its end.",
   Target: "An object in Kubernetes or ZooKeeper in which clients find the leader.",
 };
 

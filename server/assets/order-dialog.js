@@ -21,6 +21,9 @@ const effects = {
   include: "The candidate can be elected again.",
   pause: "The group has no elections and yields. Alerts and writes to targets continue.",
   resume: "Elections and yields continue.",
+  mute: "New alerts are recorded, but page only if they are still open when the mute ends. Elections continue.",
+  unmute: "The alerts that the mute has held back are delivered if they are still open.",
+  forget: "The election ends: its alerts are resolved, its targets show no leader, and it leaves the lists. A new candidate brings it back.",
   approve: "This order takes effect at once:",
   reject: "This order is dropped:",
 };
@@ -45,6 +48,20 @@ export const orderButton = (subject, text = verbOf(subject)) => h("button", {
  * @param {boolean | undefined} isPaused
  */
 export const pauseButton = (group, isPaused) => orderButton({ kind: isPaused ? "resume" : "pause", group }, isPaused ? "Resume group" : "Pause group");
+
+/**
+ * @param {{group: string, component?: string}} scope
+ * @param {boolean} isMuted
+ */
+export const muteButton = (scope, isMuted) =>
+  orderButton({ kind: isMuted ? "unmute" : "mute", ...scope }, (isMuted ? "Unmute" : "Mute") + (scope.component ? "" : " group"));
+
+/**
+ * Returns the button, unless the election has a leader that works.
+ * @param {import("./api.js").Row} row
+ */
+export const forgetButton = ({ group, component, session, leader, ended, availability, missedReports }) =>
+  !ended && (availability !== "led" || missedReports) && orderButton({ kind: "forget", group, component, session: session ?? leader?.session });
 
 /** @param {import("./api.js").Candidate} candidate */
 export const candidateOrders = ({ group, name: candidate, excluded, leads }) => [
@@ -204,8 +221,8 @@ function fieldsOf({ kind, chances = [] }) {
       chances.map(({ candidate, obstacles }) =>
         h("option", { value: candidate }, candidate, obstacles?.[0] && printable(` (${obstacleText(obstacles[0])})`))))),
     kind === "transfer" && h("label", { class: "check" }, h("input", { type: "checkbox", name: "force" }), "Force, even if that candidate is not fit"),
-    ["drain", "exclude", "pause"].includes(kind) &&
-      h("label", {}, "Duration", h("select", { name: "minutes" }, durations.map(([value, text]) => h("option", { value }, text)))),
+    ["drain", "exclude", "pause", "mute"].includes(kind) && h("label", {}, "Duration", h("select", { name: "minutes" },
+      durations.filter(([value]) => value || kind !== "mute").map(([value, text]) => h("option", { value }, text)))),
     h("label", {}, "Reason", h("input", { name: "reason", autofocus: true, placeholder: "The journal keeps it", ...required })),
     !userName() && h("label", {}, "Your name", h("input", { name: "actor", value: lastActor, ...required })),
   ];

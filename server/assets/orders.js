@@ -5,10 +5,11 @@ import { componentPath, get, groupPath, post, readGroups } from "./api.js";
 
 /**
  * @typedef {object} Subject
- * @property {"transfer" | "drain" | "exclude" | "include" | "pause" | "resume" | "approve" | "reject"} kind
+ * @property {"transfer" | "drain" | "exclude" | "include" | "pause" | "resume" | "mute" | "unmute" | "forget" | "approve" | "reject"} kind
  * @property {string} group
  * @property {string} [component]
  * @property {string} [candidate]
+ * @property {string} [session] of the last leader, so that a forget can't hit its successor
  * @property {import("./api.js").Chance[]} [chances] the choices of a transfer
  * @property {number} [sequence] of the order to approve or reject
  * @property {string} [summary] of that order
@@ -38,9 +39,11 @@ export const newStep = (subject, input) => ({ ...subject, input, id: crypto.getR
  * @param {Step} step
  * @param {string} query
  */
-function send({ kind, group, component, candidate, sequence, input, id }, query) {
+function send({ kind, group, component, candidate, session, sequence, input, id }, query) {
   if (sequence) return post(`/v1/approvals/${sequence}/${kind}`, { ...input, id });
-  return post(`${component ? componentPath(group, component) : groupPath(group)}/${kind}?${query}`, { ...input, candidate, id });
+  const path = component ? componentPath(group, component) : groupPath(group);
+  if (kind === "forget") return post(`${path}/withdraw?${query}`, { ...input, ends: true, session, id });
+  return post(`${path}/${kind}?${query}`, { ...input, candidate, id });
 }
 
 /**

@@ -7,10 +7,12 @@ import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
 import { card, h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
 import { failoversCard, readFailovers } from "./failovers.js";
-import { badge, candidateRemarks, findingItem, hasDeparted, healthBadge, isLeaderless, observedMark, observedTarget, stateBadge, titleOf } from "./findings.js";
+import {
+  badge, candidateRemarks, findingItem, hasDeparted, healthBadge, isLeaderless, mutedList, observedMark, observedTarget, stateBadge, titleOf,
+} from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
-import { candidateOrders, pauseButton } from "./order-dialog.js";
+import { candidateOrders, muteButton, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
 import { age } from "./time.js";
 import { holder } from "./words.js";
@@ -152,8 +154,8 @@ export class Overview {
   render() {
     if (!this.groups) return;
     const { q = "", state = "", at } = place();
-    const groups = [...this.groups.values()];
-    const { findings, more: unlisted = 0 } = typeof this.found === "string" ? { findings: [] } : this.found;
+    const groups = [...this.groups.values()].filter((group) => this.only || q || !isEmpty(group));
+    const { findings, muted = [], more: unlisted = 0 } = typeof this.found === "string" ? { findings: [] } : this.found;
     this.findingsAbout = Map.groupBy(findings, keyOf);
     const shown = select(groups, q, state, this.findingsAbout);
     const isOpen = shown.length === 1 || shown.reduce((sum, { rows }) => sum + rows.length, 0) <= manyRows;
@@ -161,10 +163,12 @@ export class Overview {
     update(this.host.root,
       this.only && h("p", { class: "crumbs" }, h("a", { href: link({ at, q, state }) }, "All groups")),
       h("div", { class: "title" }, h("h1", {}, name(this.title)), !this.isComplete && h("small", {}, "Reading more groups…"),
+        this.only && this.mayOrder && muteButton({ group: this.only }, Boolean(groups[0].mute)),
         this.only && this.mayOrder && takesOrders(groups[0]) && pauseButton(this.only, groups[0].paused)),
       tiles(groups, typeof this.found === "string" ? undefined : findings.length + unlisted),
       approvalsCard(this.approvals),
       this.findings(q || (state && state !== "look") ? findingsIn(findings, shown) : findings, unlisted),
+      mutedList(q || state ? findingsIn(muted, shown) : muted, (finding) => subjectLink(finding, at)),
       !q && !state && (typeof this.failovers === "string" ? this.failovers && card("Recent failovers", this.failovers) : failoversCard(this.failovers)),
       h("h2", {}, this.only ? "Components" : "Groups"),
       shown.length ? h("div", { class: "groups", "data-key": "groups" }, first.map((one) => this.group(one, isOpen))) : noGroups(groups),
@@ -199,10 +203,7 @@ export class Overview {
     return h("section", { "aria-label": "Needs a look", "data-key": "findings" },
       h("h2", {}, "Needs a look", all.length > 0 && h("span", { class: "count " + all[0].severity }, all.length + unlisted)),
       all.length
-        ? h("ul", { class: "findings" }, first.map(({ group, component, ...finding }) =>
-          findingItem(finding, group
-            ? h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group))
-            : h("a", { href: link({ view: "status" }) }, "journald"))))
+        ? h("ul", { class: "findings" }, first.map((finding) => findingItem(finding, subjectLink(finding, at))))
         : nothing,
       more || (unlisted > 0 && h("p", {}, `${unlisted} more are not listed here. `, h("code", {}, "journald check"), " has all.")));
   }
@@ -226,6 +227,7 @@ export class Overview {
           idle > 0 && h("span", {}, `${idle} not wanted`),
           leaderless > 0 && h("span", { class: "bad" }, `✕ ${leaderless} without leader`),
           unknown > 0 && h("span", { class: "wait" }, `? ${unknown} unknown`),
+          group.mute && h("span", {}, "muted"),
           group.paused && h("span", { class: "wait" }, "paused"))),
       open && [
         rows.length > 0 && h("table", { class: "components" }, tableHead(columns),
@@ -258,6 +260,21 @@ export class Overview {
       ])), more]);
   }
 }
+
+/**
+ * Reports whether the overview leaves a group out: it has no election, no candidate and nothing to attend to.
+ * @param {Group} group
+ */
+const isEmpty = ({ components, candidates, paused, mute, alerts }) =>
+  !components.length && candidates.every(hasDeparted) && !paused && !mute && !alerts?.length;
+
+/**
+ * @param {Finding} finding
+ * @param {string | undefined} at
+ */
+const subjectLink = ({ group, component }, at) => group
+  ? h("a", { href: link({ group, component, at }) }, name(component ? `${group}/${component}` : group))
+  : h("a", { href: link({ view: "status" }) }, "journald");
 
 /**
  * Returns the parts of the groups that match the search and the filter.
@@ -308,6 +325,7 @@ function findingsIn(findings, shown) {
  */
 function withRemarks(row, findingsAbout) {
   const titles = findingsAbout.get(keyOf(row))?.filter((f) => f.name !== "NoLeader").map(titleOf) ?? [];
+  if (row.mute) titles.push("Muted");
   if (row.yield) titles.push("Told to step down");
   return titles.length ? { ...row, remarks: [...new Set(titles)].join(" · ") } : row;
 }

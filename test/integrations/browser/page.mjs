@@ -226,6 +226,32 @@ await step(page, "drain, include, exclude, pause and resume", async () => {
   await page.keyboard.press("Escape");
 });
 
+await step(page, "mute, unmute and forget", async () => {
+  const term = { group: "trial", component: "web", candidate: "a", session: "1" };
+  await publish([{ kind: "grant", ...term }, { kind: "confirm", ...term, address: "a:80" }]);
+  await open("/?group=trial&component=web");
+  await dryRun("Mute trial/web");
+  assert.equal(await dialog.getByRole("option", { name: "Until it is ended" }).count(), 0);
+  assert.equal(await button("Forget trial/web").count(), 0);
+  await carryOut("Mute", "Done");
+  await page.keyboard.press("Escape");
+  await has(/Muted until .* by on-call: kernel update/, page.getByRole("list", { name: "Muted" }));
+  await check(page, "muted", [390, "light"]);
+  await open("/");
+  await has("trial/web", page.getByRole("list", { name: "Muted" }));
+  await publish([{ kind: "revoke", ...term, reason: "shutdown" }]);
+  await open("/?group=trial&component=web");
+  for (const order of ["Unmute", "Forget"]) {
+    await dryRun(order + " trial/web");
+    await carryOut(order, "Done");
+    await page.keyboard.press("Escape");
+  }
+  await has("ended", page.locator(".facts"));
+  await open("/");
+  await page.getByRole("heading", { name: "shop", exact: true }).waitFor();
+  assert.equal(await page.getByRole("heading", { name: "trial", exact: true }).count(), 0);
+});
+
 const markup = "<img src=x onerror=alert(1)>\"'" + "W".repeat(90);
 const odd = { group: "odd", component: "a/%2F:" + "W".repeat(120) };
 const reason = "فشل القرص </noscript><b>\u202eevil\u2028\u009b31m" + "W".repeat(300);
