@@ -14,7 +14,7 @@ func (d *decider) unmuteAlerts() {
 	if i < 0 {
 		return
 	}
-	if mute := d.group.MuteAt(d.component, d.now); mute != nil && !d.isAudit {
+	if mute := d.group.muteOfAlerts(d.component, d.now); mute != nil && !d.isAudit {
 		d.reevaluateAt(mute.Until)
 		return
 	}

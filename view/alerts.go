@@ -103,7 +103,7 @@ func (f *recordApplier) applyAlert(d *journal.Alert) judgement {
 		Reason:   d.Reason,
 		Sequence: f.record.Sequence,
 		Since:    f.view.time,
-		MutedBy:  cmp.Or(f.group.MuteAt(c, f.view.time), &Mute{}).Sequence,
+		MutedBy:  cmp.Or(f.group.muteOfAlerts(c, f.view.time), &Mute{}).Sequence,
 	})
 	if c == nil {
 		f.allComponentsNeedEvaluation = true // the rules of every component read the group's alerts

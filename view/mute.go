@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -33,6 +34,23 @@ func (g *Group) MuteAt(c *Component, now time.Time) *Mute {
 	return longest
 }
 
+// muteOfAlerts is [Group.MuteAt], except that the group's own alerts are also muted while all of its elections are.
+// Otherwise the stop of a group's only service would still warn that all of its candidates are silent.
+func (g *Group) muteOfAlerts(c *Component, now time.Time) (first *Mute) {
+	if m := g.MuteAt(c, now); m != nil || c != nil {
+		return m
+	}
+	for _, c := range g.Components {
+		switch m := g.MuteAt(c, now); {
+		case m == nil && !c.HasEnded():
+			return nil
+		case m != nil && (first == nil || cmp.Or(m.Until.Compare(first.Until), cmp.Compare(m.Sequence, first.Sequence)) < 0):
+			first = m
+		}
+	}
+	return first
+}
+
 func (g *Group) mutes() []*Mute {
 	all := []*Mute{g.Mute}
 	for _, c := range g.Components {
@@ -53,10 +71,10 @@ func (v *View) isMuteTooEarly(data journal.Data) bool {
 
 // ownMute returns the place for the mute of what the record is about, and queues all that it covers.
 func (f *recordApplier) ownMute() **Mute {
-	if f.component != nil {
+	if f.groupNeedsEvaluation = true; f.component != nil {
 		return &f.component.mutableHandover().Mute
 	}
-	f.groupNeedsEvaluation, f.allComponentsNeedEvaluation = true, true
+	f.allComponentsNeedEvaluation = true
 	return &f.group.Mute
 }
 

@@ -67,6 +67,34 @@ func TestMuteStories(t *testing.T) {
 	}
 }
 
+func TestMuteSaysWhatIsMuted(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.play("restart; a leads shop/web 1; %s; wait 1m; bob mute shop --for 1h", webStops)
+		require.Regexp(t, `shop is muted until.*\nshop/web is muted until.*\nNoLeader of shop/web is open already`, r.try("alice mute web --for 5m").err)
+		require.Contains(t, r.try("alice unmute shop").err, "shop/web is muted until")
+		r.play("alice forget shop/web")
+		require.Contains(t, r.try("alice check").out, "shop/web is muted until", "it would cover the service's return")
+	})
+}
+
+func TestMuteOfTheOnlyComponentCoversItsGroup(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		news := r.addWebhook()
+		r.play("restart; a leads shop/web 1")
+		for _, name := range []string{"a", "b"} {
+			r.play("%s publish join shop candidate=%[1]s incarnation=1 components=web", name)
+			r.play("%s publish health shop candidate=%[1]s incarnation=1 check=disk status=pass", name)
+		}
+		r.play("alice mute shop/web --for 5m; wait 4m")
+		requireExit(t, r.try("alice check"), 0, "muted: ObserversSilent")
+		require.Empty(t, news())
+		r.play("wait 2m; root verify")
+		require.Contains(t, news(), "alert ObserversSilent")
+	})
+}
+
 func TestMuteIsRefused(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRegistry(t)

@@ -94,8 +94,7 @@ func revokes(events []journal.Event, e *journal.Event, t *view.Term) bool {
 
 // forgetRefusal returns why the holder of the open term keeps an operator from ending the election, or "".
 func forgetRefusal(g *view.Group, c *view.Component, s *tracker.State, subject string, rules int) string {
-	const wait = ". If it is gone, wait until journald has noticed that"
-	holder := c.Term.Candidate
+	holder, wait := c.Term.Candidate, ". If it is gone, try again when "+endOfWait(g, c)
 	switch {
 	case s.OutlivesAgent:
 		return holder + " keeps reporting that it holds the lock of " + subject + ", although its agent has left; stop it first" + wait
@@ -113,6 +112,19 @@ func forgetRefusal(g *view.Group, c *view.Component, s *tracker.State, subject s
 	// Only here is a revoke safe advice. In a managed group it would elect the dead process again.
 	revoke := shell.Command("journald publish revoke", subject, "session="+c.Term.Session, "reason=lost")
 	return ending.StillLeads(holder, subject) + ". It sends no signs of life, so if it is gone, end its term with `" + revoke + "`"
+}
+
+// endOfWait tells when journald notices that the holder of the open term is gone.
+func endOfWait(g *view.Group, c *view.Component) string {
+	switch p := &g.Policy; {
+	case p.Election == policy.Managed:
+		return "its lease of " + p.Lease.Duration.String() + " has expired"
+	case !c.Term.Confirmed:
+		return "it has had " + p.ConfirmWithin.String() + " to confirm"
+	case g.IsKnownOnlyByHeartbeats(c):
+		return fmt.Sprintf("it has missed its lock reports for %s, or other heartbeats for %s", 3*p.Lease.RenewEvery, p.Health.StaleAfter)
+	}
+	return "its lock has expired, or it has been silent for " + g.Policy.Health.StaleAfter.String()
 }
 
 // endsTermOfAnother reports whether a service's withdraw would end the election under the open term of somebody else.

@@ -262,11 +262,10 @@ export class Overview {
 }
 
 /**
- * Reports whether the overview leaves a group out: it has no election, no candidate and nothing to attend to.
+ * Reports whether the overview leaves a group out: it has no election, and nothing to attend to.
  * @param {Group} group
  */
-const isEmpty = ({ components, candidates, paused, mute, alerts }) =>
-  !components.length && candidates.every(hasDeparted) && !paused && !mute && !alerts?.length;
+const isEmpty = ({ components, paused, mute, alerts }) => !components.length && !paused && !mute && !alerts?.length;
 
 /**
  * @param {Finding} finding

@@ -66,7 +66,7 @@ func (j judge) warn(name, component, says string) *Finding {
 
 func (j judge) addMutes() {
 	whole := j.group.Mute
-	if j.muted[""] = whole != nil; whole != nil {
+	if whole != nil {
 		j.add(MuteName, "", api.DescribeMute(whole), true)
 	}
 	for i := range j.group.Components {
@@ -76,6 +76,8 @@ func (j judge) addMutes() {
 			}
 		}
 	}
+	isUnmuted := func(c api.ComponentRow) bool { return c.Mute == nil && !c.Ended }
+	j.muted[""] = whole != nil || (len(j.muted) > 0 && !slices.ContainsFunc(j.group.Components, isUnmuted))
 }
 
 func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince time.Time) {

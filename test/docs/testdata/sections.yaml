@@ -53,6 +53,8 @@ guides/publish-to-zookeeper.md:
 guides/report-a-lock.md:
   Try it: [test/docs.TestReportALock]
   Many locks in one process: [test/docs.TestReportALock]
+guides/report-a-role.md:
+  Try it: [test/docs.TestRole]
 guides/route-to-the-leader.md:
   Turn it on: [test/release/cluster.TestCluster]
   Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
@@ -103,6 +105,7 @@ operations/install.md:
   From a git URL: [test/release.TestRelease]
 operations/maintenance.md:
   Move leadership: [test/docs.TestOperations]
+  Announcing a stop: [test/docs.TestOperations]
   Drain: [test/docs.TestOperations]
   Exclude a candidate, or pause a group: [test/docs.TestOperations]
   Schedule a transfer: [test/docs.TestOperations]

@@ -1,11 +1,17 @@
 package operate
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 )
 
 func newMute(r *cli.Remote) *cobra.Command {
@@ -20,7 +26,7 @@ func newMute(r *cli.Remote) *cobra.Command {
 	o.addUntilFlags(c)
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if o.duration <= 0 && o.until.Text == "" {
-			return cli.UsageError(errors.New("a mute must have an end, so that a failed return still pages; add --for 2h, or --until"))
+			return cli.UsageError(errors.New("a mute must have an end, so that a failed return still pages; set --for above 0, or --until"))
 		}
 		return nil
 	}
@@ -37,6 +43,38 @@ func newUnmute(r *cli.Remote) *cobra.Command {
 func (o *operatorCommand) newMuteCommand(use, short, reason, long, example string) *cobra.Command {
 	c := o.newCommand(1, use, short, long, example)
 	c.ValidArgsFunction = cli.CompleteGroupOrComponent(o.Remote)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return o.OrderWithShortName(c.Context(), args[0], func(scope string) error {
+			if err := o.run(c.Context(), []string{scope}); err != nil {
+				return err
+			}
+			return o.printMutes(c.Context(), scope)
+		})
+	}
 	o.reason, c.Flags().Lookup("reason").DefValue = reason, reason
 	return c
+}
+
+// printMutes says what is muted now, and which alerts a mute comes too late for.
+func (o *operatorCommand) printMutes(ctx context.Context, scope string) error {
+	group, component, _ := strings.Cut(scope, "/")
+	query := url.Values{"group": {group}}
+	if component != "" {
+		query.Set("component", component)
+	}
+	var list findings.List
+	if err := o.Get(ctx, "/v1/findings?"+query.Encode(), &list); err != nil {
+		return fmt.Errorf("the order was accepted, but the present mutes could not be read: %w", err)
+	}
+	for _, f := range list.Muted {
+		if f.Name == findings.MuteName {
+			fmt.Fprintln(o.Err, cli.Printable(f.About()+" is "+f.Says))
+		}
+	}
+	for _, f := range list.Findings {
+		if o.kind == "mute" && f.Group != "" && f.Severity == api.Critical {
+			fmt.Fprintf(o.Err, "%s of %s is open already, so it is not muted.\n", f.Name, cli.Printable(f.About()))
+		}
+	}
+	return nil
 }

@@ -338,7 +338,7 @@ func withoutEnded(groups []api.GroupRow) (rest []api.GroupRow) {
 	for _, g := range groups {
 		elections := len(g.Components)
 		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return c.Ended && !slices.ContainsFunc(c.Alerts, isTargetFailing) })
-		if living, _ := api.Living(g.Candidates); elections == 0 || len(g.Components)+len(living)+len(g.Remarks()) > 0 {
+		if elections == 0 || len(g.Components)+len(g.Remarks()) > 0 {
 			rest = append(rest, g)
 		}
 	}
