@@ -1,11 +1,6 @@
 package testenv
 
 import (
-	"context"
-	"fmt"
-	"io"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -43,28 +38,4 @@ func Consul(tb testing.TB, flags ...string) *HTTPServer {
 			"-dns-port=-1", "-grpc-port=-1", "-serf-wan-port=-1",
 		}, flags...),
 	})
-}
-
-// condaProgram returns the path of a program, and installs its package if necessary.
-func condaProgram(ctx context.Context, name, pkg, version string) (string, error) {
-	if program, err := exec.LookPath(name); err == nil {
-		return program, nil
-	}
-
-	root, err := CacheRoot()
-	if err != nil {
-		return "", err
-	}
-	source := toolSource{
-		name: "installing from conda-forge",
-		key:  name + "-" + version,
-		install: func(ctx context.Context, temp, out string, _ io.Writer) error {
-			return condaInstall(ctx, temp, out, []string{pkg + "=" + version}, name)
-		},
-	}
-	cache := toolCache{root: root, progress: io.Discard}
-	if _, err := cache.get(ctx, source); err != nil {
-		return "", fmt.Errorf("%s %s: %w", name, version, err)
-	}
-	return filepath.Join(root, source.key, name), nil
 }

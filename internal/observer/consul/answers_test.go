@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
@@ -44,4 +45,30 @@ func TestRefusedToken(t *testing.T) {
 	j := observertest.New(t)
 	j.Run(source(t, refusing.Listener.Addr().String()))
 	j.AwaitFault("consul", "its store refuses: 403 Forbidden: ACL not found")
+}
+
+// With allow_write_http_from, Consul refuses each PUT, even a transaction that only reads.
+func TestAgentThatAllowsNoWrites(t *testing.T) {
+	t.Parallel()
+	var isRefusing atomic.Bool
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Consul-Index", "7")
+		switch query := r.URL.Query(); {
+		case r.Method != http.MethodGet, isRefusing.Load():
+			http.Error(w, "Access is restricted", http.StatusForbidden)
+		case query.Has("index"):
+			<-r.Context().Done()
+		case query.Has("recurse"), r.URL.Path == "/v1/kv/apps/leader":
+			fmt.Fprint(w, `[{"Key":"apps/leader","Value":"bm93","Session":"2","LockIndex":2}]`)
+		default:
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}))
+	t.Cleanup(agent.Close)
+	isRefusing.Store(true)
+	j := observertest.New(t)
+	defer j.Run(source(t, agent.Listener.Addr().String()))()
+	j.AwaitFault("consul", "its store refuses: 403 Forbidden: Access is restricted")
+	isRefusing.Store(false)
+	j.AwaitState("consul", "leader", "now leads")
 }

@@ -68,7 +68,8 @@ func (s *Store) relative(name string) string { return strings.TrimPrefix(name, s
 func (s *Store) readFollowed(ctx context.Context, checksRights bool) (map[string]*keyValue, error) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.followed)), func(name string) bool { return s.followed[name].hasBulk })
 	trees, err := s.client.trees(ctx, names)
-	if err != nil {
+	isRefused := isForbidden(err) // an agent that allows no writes takes each transaction for one
+	if err != nil && !isRefused {
 		return nil, err
 	}
 	found := map[string]*keyValue{}
@@ -76,7 +77,7 @@ func (s *Store) readFollowed(ctx context.Context, checksRights bool) (map[string
 		k := trees[name]
 		switch {
 		case k != nil:
-		case f.hasBulk, !f.isMissing && !f.isUnreadable(), checksRights && s.selection.IsListed(s.relative(name)):
+		case isRefused, f.hasBulk, !f.isMissing && !f.isUnreadable(), checksRights && s.selection.IsListed(s.relative(name)):
 			if k, _, err = s.client.key(ctx, name); isForbidden(err) {
 				k = &keyValue{isUnreadable: true}
 			} else if err != nil {

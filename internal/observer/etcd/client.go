@@ -147,7 +147,8 @@ func (c *client) authenticate(ctx context.Context, refused string) (token string
 	if err == nil {
 		err = decode(ctx, body, &response)
 	}
-	if err != nil {
+	// Clients get their passwords before authentication is enabled. Each request asks again, so none misses that moment.
+	if err != nil && !strings.Contains(err.Error(), "authentication is not enabled") {
 		return "", fmt.Errorf("authenticate: %w", err)
 	}
 	c.token = response.Token

@@ -209,17 +209,17 @@ func TestOtherCluster(t *testing.T) {
 	require.Equal(t, []string{"grant a", "revoke a", "grant b"}, j.Terms())
 }
 
-// TestAuthentication restarts the server, which forgets its tokens.
+// TestAuthentication enables it after the observer has started, and then restarts the server, which forgets its tokens.
 func TestAuthentication(t *testing.T) {
 	t.Parallel()
 	s, j := server{T: t, HTTPServer: testenv.Etcd(t)}, observertest.New(t)
 	a := s.lease()
 	s.put("/apps/cron", "a", a)
+	j.Run(source(t, "root:secret@"+s.Addr()))
+	j.AwaitLeader("etcd", "cron", "a")
 	s.call("auth/user/add", map[string]any{"name": "root", "password": "secret"})
 	s.call("auth/user/grant", map[string]any{"user": "root", "role": "root"})
 	s.call("auth/enable", nil)
-	j.Run(source(t, "root:secret@"+s.Addr()))
-	j.AwaitLeader("etcd", "cron", "a")
 	s.Kill()
 	s.Start()
 	s.token = s.call("auth/authenticate", map[string]any{"name": "root", "password": "secret"})["token"].(string)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
@@ -119,7 +120,7 @@ func describeFailure(err error) string {
 	if errors.As(err, &r) {
 		return fmt.Sprintf("its store refuses: %.200s", r.Refusal())
 	}
-	return "its store can't be reached; see the log"
+	return "its store can't be reached: " + errtext.WithoutAddress(err)
 }
 
 // resume continues at the position of the last observation.

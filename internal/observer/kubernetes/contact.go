@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 )
 
@@ -133,7 +135,10 @@ func describeFailure(err error) string {
 	case apierrors.IsForbidden(err):
 		return "a right is missing; `journald observe rights` prints the needed ones"
 	}
-	return "the API server can't be read; see the log"
+	if status, ok := errors.AsType[*apierrors.StatusError](err); ok {
+		return fmt.Sprintf("the API server answers %d: %.200s", status.ErrStatus.Code, status.ErrStatus.Message)
+	}
+	return "the API server can't be read: " + errtext.WithoutAddress(err)
 }
 
 // isConnectionTimeout reports whether a connection failed because nothing

@@ -60,7 +60,7 @@ func (s scene) unknownWorkloads() (components []string) {
 
 // daemon adds the pod of a DaemonSet with hostNetwork. Its name is its UID too.
 func (s scene) daemon(set, node string) {
-	s.apply("pods", set+"-"+node, `metadata: {name: %s-%s, uid: %[1]s-%[2]s, namespace: default, ownerReferences: [{kind: DaemonSet, name: %[1]s}]}
+	s.apply("pods", set+"-"+node, `metadata: {name: %s-%s, uid: %[1]s-%[2]s, namespace: default, ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: %[1]s}]}
 spec: {hostNetwork: true, nodeName: %[2]s}`, set, node)
 }
 
@@ -104,7 +104,7 @@ func TestWorkloadFromAJoin(t *testing.T) {
 		require.Equal(s, []string{"work"}, s.unknownWorkloads())
 	})
 	play(t, "a candidate with the generated name of its pod", func(s scene) {
-		s.apply("pods", "db-x7k2p", "metadata: {name: db-x7k2p, namespace: default, ownerReferences: [{kind: DaemonSet, name: db}]}")
+		s.apply("pods", "db-x7k2p", "metadata: {name: db-x7k2p, namespace: default, ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: db}]}")
 		s.start()
 		s.lead("db-x7k2p", "", "work")
 		s.lead("laptop", "", "other")

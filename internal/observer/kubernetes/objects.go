@@ -28,6 +28,7 @@ type podState struct {
 		Node           string          `json:"nodeName"`
 		HostNetwork    bool            `json:"hostNetwork"`
 		GraceSeconds   int64           `json:"terminationGracePeriodSeconds"`
+		Containers     []containerSpec `json:"containers"`
 		InitContainers []containerSpec `json:"initContainers"`
 	} `json:"spec"`
 	Status struct {

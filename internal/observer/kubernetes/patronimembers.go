@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/patroni"
@@ -116,14 +118,30 @@ func (m *memberRead) listMembers(ctx context.Context, holder *podState) bool {
 	if shared == nil || m.pods.get(ctx, request, &list) != nil {
 		return false
 	}
-	isUnready := func(c condition) bool { return c.Type == "Ready" && c.Status != "True" } // the annotation outlasts its writer
 	for i := range list.Items {
 		pod := &list.Items[i]
-		if member := pod.patroniMember(); member.State != "" && !slices.ContainsFunc(pod.Status.Conditions, isUnready) {
+		if member := pod.patroniMember(); member.State != "" && !pod.hasLostPatroni() {
 			m.cluster.Members[pod.Metadata.Name] = member
 		}
 	}
 	return true
+}
+
+// hasLostPatroni reports whether the annotation of a pod has outlasted its writer. That a pod is unready does not
+// show it, since another container may have failed, and a replica that lags is unready although it streams.
+func (pod *podState) hasLostPatroni() bool {
+	has := func(conditionType string, status corev1.ConditionStatus) bool {
+		return slices.ContainsFunc(pod.Status.Conditions, func(c condition) bool { return c.Type == conditionType && c.Status == status })
+	}
+	if !has("Ready", corev1.ConditionFalse) && !has("Ready", corev1.ConditionUnknown) {
+		return false
+	}
+	main := pod.Metadata.Annotations["kubectl.kubernetes.io/default-container"]
+	if main == "" && len(pod.Spec.Containers) > 0 {
+		main = pod.Spec.Containers[0].Name
+	}
+	runs := slices.ContainsFunc(pod.Status.Containers, func(c containerStatus) bool { return c.Name == main && !c.State.Running.StartedAt.IsZero() })
+	return !runs || has("ContainersReady", corev1.ConditionTrue) // for a lost node, only the condition Ready is changed
 }
 
 func (pod *podState) patroniMember() *patroni.Member {

@@ -2,6 +2,7 @@ package kubernetes_test
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -37,5 +38,19 @@ func TestPatroniPrimary(t *testing.T) {
 		require.Equal(s, view.NotKnown, s.j.Availability("default", "endpoints/pg"))
 		s.wait(time.Minute)
 		require.Equal(s, view.Down, s.j.Availability("default", "endpoints/pg"), "failsafe mode is off, although its annotation stays")
+	})
+}
+
+func TestPatroniIsReadAgainAfterARefusal(t *testing.T) {
+	play(t, "a RoleBinding is missing for a moment", func(s scene) {
+		s.annotate("pods", "pg-1", map[string]string{"status": `{"state": "running", "role": "primary"}`})
+		s.refuse("pods", http.StatusForbidden)
+		s.start()
+		acquired := time.Now()
+		s.renewPatroni("pg-1", acquired, "30", "")
+		s.refuse("pods", 0)
+		s.annotate("pods", "pg-1", map[string]string{"status": `{"state": "start failed", "role": "primary"}`})
+		s.renewPatroni("pg-1", acquired, "30", "")
+		require.Equal(s, view.Down, s.j.Availability("default", "endpoints/pg"))
 	})
 }

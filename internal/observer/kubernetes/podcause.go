@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
@@ -22,7 +21,7 @@ import (
 func (p *podFinder) podCause(ctx context.Context, s *loss) *journal.TermCause {
 	var pod podState
 	err := p.get(ctx, p.request("/api/v1", s.namespace, "pods").Name(s.pod), &pod)
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !isDeletion(err) {
 		return nil
 	}
 	if cause := p.explain(ctx, s, &pod); cause != nil {
@@ -136,7 +135,7 @@ func (p *podFinder) rollout(ctx context.Context, namespace string, owned *object
 		"ReplicaSet": "replicasets", "Deployment": "deployments", "StatefulSet": "statefulsets", "DaemonSet": "daemonsets",
 	}
 	for range 2 { // a ReplicaSet, and its Deployment
-		i := slices.IndexFunc(owned.Owners, func(o metav1.OwnerReference) bool { return resources[o.Kind] != "" })
+		i := slices.IndexFunc(owned.Owners, func(o metav1.OwnerReference) bool { return resources[kindOf(&o)] != "" })
 		var w workloadState
 		if i < 0 || p.get(ctx, p.request("/apis/apps/v1", namespace, resources[owned.Owners[i].Kind]).Name(owned.Owners[i].Name), &w) != nil {
 			return ""

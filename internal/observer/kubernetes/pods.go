@@ -30,9 +30,8 @@ type podFinder struct {
 	recorder           *observer.Recorder
 	missingRightLogged sync.Once
 
-	mu                  sync.Mutex
-	forbiddenNamespaces map[string]bool      // namespaces in which a lookup was denied
-	refusedAt           map[string]time.Time // the last denied read of each resource
+	mu        sync.Mutex
+	refusedAt map[string]time.Time // the last denied read of each resource
 }
 
 // findHolder returns the pod of a lock's holder, or nil.
@@ -112,37 +111,8 @@ func hostOf(holder string) string {
 func isPodName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }
 
 func (p *podFinder) findPod(ctx context.Context, namespace, name string) (pod podState, found bool) {
-	p.mu.Lock()
-	forbidden := p.forbiddenNamespaces[namespace]
-	p.mu.Unlock()
-	if forbidden || !isPodName(name) {
-		return pod, false
-	}
-
-	err := p.source.getJSON(ctx, p.request("/api/v1", namespace, "pods").Name(name), &pod)
-	if apierrors.IsForbidden(err) {
-		p.markNamespaceForbidden(ctx, namespace, err)
-	} else if err != nil && !apierrors.IsNotFound(err) {
-		p.source.logger.DebugContext(ctx, "reading the pod of a leader failed",
-			"namespace", namespace, "pod", name, "error", err)
-	}
-	return pod, err == nil
-}
-
-// markNamespaceForbidden stops further lookups in a namespace, and logs this
-// once.
-func (p *podFinder) markNamespaceForbidden(ctx context.Context, namespace string, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.forbiddenNamespaces[namespace] {
-		return
-	}
-	if p.forbiddenNamespaces == nil {
-		p.forbiddenNamespaces = map[string]bool{}
-	}
-	p.forbiddenNamespaces[namespace] = true
-	p.source.logger.InfoContext(ctx, "the pods of leaders are not shown, without the right to get pods",
-		"namespace", namespace, "error", err)
+	found = isPodName(name) && p.get(ctx, p.request("/api/v1", namespace, "pods").Name(name), &pod) == nil
+	return pod, found
 }
 
 func (p *podFinder) request(api, namespace, resource string) *rest.Request {
@@ -150,7 +120,7 @@ func (p *podFinder) request(api, namespace, resource string) *rest.Request {
 		NamespaceIfScoped(namespace, namespace != "").Resource(resource).MaxRetries(0)
 }
 
-// get reads an object that may show a cause.
+// get reads an object for which the right is optional. A refusal is only noted, since it may end at any time.
 func (p *podFinder) get(ctx context.Context, request *rest.Request, into any) error {
 	err := p.source.getJSON(ctx, request, into)
 	p.logFailure(ctx, err)
@@ -161,10 +131,10 @@ func (p *podFinder) logFailure(ctx context.Context, err error) {
 	if apierrors.IsForbidden(err) {
 		p.noteRefusal(err)
 		p.missingRightLogged.Do(func() {
-			p.source.logger.InfoContext(ctx, "some causes of failovers and workloads are not known, without an optional right", "error", err)
+			p.source.logger.InfoContext(ctx, "some pods, workloads and causes of failovers are not known, without an optional right", "error", err)
 		})
 	} else if err != nil && !apierrors.IsNotFound(err) && ctx.Err() == nil {
-		p.source.logger.DebugContext(ctx, "looking for the cause of a failover failed", "error", err)
+		p.source.logger.DebugContext(ctx, "reading a pod or its workload failed", "error", err)
 	}
 }
 
@@ -181,9 +151,6 @@ func (p *podFinder) refusedResources() (resources []string) {
 	const lately = 10 * time.Minute
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.forbiddenNamespaces) > 0 {
-		resources = append(resources, "pods")
-	}
 	for resource, at := range p.refusedAt {
 		isGrantable := resource != "nodes" || len(p.source.selection.Namespaces) == 0
 		if isGrantable && time.Since(at) < lately {
@@ -191,5 +158,5 @@ func (p *podFinder) refusedResources() (resources []string) {
 		}
 	}
 	slices.Sort(resources)
-	return slices.Compact(resources)
+	return resources
 }

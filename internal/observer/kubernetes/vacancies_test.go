@@ -1,7 +1,10 @@
 package kubernetes_test
 
 import (
+	"cmp"
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,7 +29,7 @@ func (s scene) scale(replicas int) { s.apply("deployments", "web", "spec: {repli
 
 func (s scene) release(lease string) { s.write(lease, heldBy("", time.Now(), time.Now())) }
 
-const ofDeployment = "metadata: {name: web-1, uid: u, namespace: default, labels: {pod-template-hash: x}, ownerReferences: [{kind: ReplicaSet, name: web-x}]}\n"
+const ofDeployment = "metadata: {name: web-1, uid: u, namespace: default, labels: {pod-template-hash: x}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-x}]}\n"
 
 // deploy lets the pod web-1 of the Deployment web lead for a minute.
 func (s scene) deploy() (stop func()) {
@@ -55,22 +58,28 @@ func TestKindsOfWorkloads(t *testing.T) {
 		{"DaemonSet", "status: {desiredNumberScheduled: 0}", "ended"},
 		{"DaemonSet", "status: {desiredNumberScheduled: 0, numberMisscheduled: 1}", wanted},
 		{"DaemonSet", "{metadata: {generation: 1}, status: {desiredNumberScheduled: 0}}", wanted},
-		{"Job", "{metadata: {ownerReferences: [{kind: CronJob, name: paused}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", "ended"},
-		{"Job", "{metadata: {ownerReferences: [{kind: CronJob, name: daily}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", wanted},
-		{"Job", "metadata: {ownerReferences: [{kind: CronJob, name: paused}]}", wanted},
+		{"Job", "{metadata: {ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: paused}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", "ended"},
+		{"Job", "{metadata: {ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: daily}]}, status: {conditions: [{type: Failed, status: 'True'}]}}", wanted},
+		{"Job", "metadata: {ownerReferences: [{apiVersion: batch/v1, kind: CronJob, name: paused}]}", wanted},
 		{"Job", "status: {conditions: [{type: Failed, status: 'True'}]}", wanted},
 		{"Job", "status: {conditions: [{type: Complete, status: 'True'}]}", "ended"},
 		{"Job", "spec: {suspend: true}", "ended"},
-		{"ReplicaSet", "{spec: {replicas: 0}, metadata: {ownerReferences: [{kind: Deployment, name: web}]}}", wanted},
+		{"ReplicaSet", "{spec: {replicas: 0}, metadata: {ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web}]}}", wanted},
 		{"ReplicaSet", "{spec: {replicas: 0}, metadata: {ownerReferences: [{kind: Rollout, name: web}]}}", notKnown},
 		{"Node", "{}", notKnown},
+		{"StatefulSet, apiVersion: apps.kruise.io/v1beta1", "spec: {replicas: 0}", notKnown},
+		{"Job, apiVersion: batch.volcano.sh/v1alpha1", "spec: {suspend: true}", notKnown},
 	} {
 		play(t, c.kind+" "+c.object, func(s scene) {
 			s.scale(1)
 			s.apply("cronjobs", "paused", "spec: {suspend: true}")
 			s.apply("cronjobs", "daily", "{}")
 			s.apply("workloads", "db", "%s", c.object)
-			s.apply("pods", "db-0", "metadata: {name: db-0, namespace: default, ownerReferences: [{kind: %s, name: db}]}", c.kind)
+			owner := c.kind
+			if !strings.Contains(owner, "apiVersion") {
+				owner += ", apiVersion: " + cmp.Or(map[string]string{"Job": "batch/v1", "Node": "v1"}[c.kind], "apps/v1")
+			}
+			s.apply("pods", "db-0", "metadata: {name: db-0, namespace: default, ownerReferences: [{kind: %s, name: db}]}", owner)
 			s.start()
 			s.hold(s.T, "db-0", 0)
 			s.remove("db-0")
@@ -139,6 +148,29 @@ func TestWorkloadChanges(t *testing.T) {
 		s.remove("web")
 		s.settle("ended")
 		require.Equal(s, []string{"grant web-1", "revoke "}, s.j.Terms())
+	})
+}
+
+// Neither a missing right nor a proxy's 404 is a deletion, and neither is remembered.
+func TestUnreadableWorkloadEndsNoElection(t *testing.T) {
+	for _, status := range []int{http.StatusForbidden, http.StatusNotFound, http.StatusServiceUnavailable} {
+		play(t, http.StatusText(status), func(s scene) {
+			s.deploy()
+			s.refuse("deployments", status)
+			s.release("lock")
+			s.settle("vacant: released")
+			s.refuse("deployments", 0)
+			s.settle("vacant: released, wanted")
+		})
+	}
+	play(t, "a refused pod", func(s scene) {
+		s.refuse("pods", http.StatusForbidden)
+		s.deploy()
+		s.refuse("pods", 0)
+		s.hold(s.T, "web-1_next", 0)
+		s.scale(0)
+		s.release("lock")
+		s.settle("ended")
 	})
 }
 

@@ -16,7 +16,9 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 )
@@ -31,9 +33,10 @@ type virtualServer struct {
 	newest   map[string]int // index in versions, by name
 	oldest   int            // a watch can't begin before this revision
 	network  networkState
-	cuts     int // each cut ends all watches
-	refusal  int // the status of all responses, unless it is 0
-	reads    int // of single objects that exist
+	cuts     int            // each cut ends all watches
+	refusal  int            // the status of all responses, unless it is 0
+	refusals map[string]int // the same for the single objects of a resource
+	reads    int            // of single objects that exist
 
 	selection   kubernetes.Selection // of its observers
 	offset      time.Duration        // of its clock
@@ -94,6 +97,11 @@ func (s *virtualServer) put(resource, name string, object func(metav1.ObjectMeta
 	})
 }
 
+// refuse answers the reads of a resource's objects with a status or, if that is 0, stops doing so.
+func (s *virtualServer) refuse(resource string, status int) {
+	s.change(func() { s.refusals = map[string]int{resource: status} })
+}
+
 func (s *virtualServer) setNetwork(state networkState) {
 	s.change(func() {
 		if s.network = state; state == cut {
@@ -127,7 +135,7 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := s.await(r.Context(), s.cuts, func() bool { return true }); err != nil {
 		return nil, err
 	}
-	name := path.Base(r.URL.Path)
+	name, resource := path.Base(r.URL.Path), path.Base(path.Dir(r.URL.Path))
 	revision, err := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
 	if err != nil {
 		revision = s.revision()
@@ -136,6 +144,8 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch index, exists := s.newest[name]; {
 	case s.refusal != 0:
 		status = s.refusal
+	case s.refusals[resource] != 0:
+		status = s.refusals[resource]
 	case r.URL.Query().Has("watch") && revision < s.oldest:
 		body = bytes.NewBufferString(`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`)
 	case r.URL.Query().Has("watch"):
@@ -151,7 +161,9 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		s.reads++
 		body = bytes.NewReader(s.versions[index].text)
 	default:
-		status = http.StatusNotFound
+		missing := apierrors.NewNotFound(schema.GroupResource{Resource: resource}, name).Status()
+		missing.Kind, missing.APIVersion = "Status", "v1"
+		status, body = http.StatusNotFound, bytes.NewReader(mustJSON(missing))
 	}
 	return &http.Response{StatusCode: status, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(body)}, nil
 }

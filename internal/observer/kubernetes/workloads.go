@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
@@ -27,11 +29,26 @@ func workloadAPI(kind string) string {
 	return ""
 }
 
+// kindOf returns the kind of an owner, or "" if journald can't read it. Other projects have kinds named StatefulSet or Job too.
+func kindOf(owner *metav1.OwnerReference) string {
+	if group, _, _ := strings.Cut(owner.APIVersion, "/"); workloadAPI(owner.Kind) != "/apis/"+group+"/v1" {
+		return ""
+	}
+	return owner.Kind
+}
+
+// isDeletion tells the API server's answer that an object does not exist from the 404 of a proxy, or of an API that is not served.
+func isDeletion(err error) bool {
+	status, ok := errors.AsType[*apierrors.StatusError](err)
+	return ok && apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) &&
+		status.ErrStatus.Details != nil && status.ErrStatus.Details.Name != ""
+}
+
 // workload returns what runs the pod. A pod without a known kind of owner is its own workload.
 func (pod *podState) workload() *journal.Workload {
 	kind, name := "Pod", pod.Metadata.Name
 	for _, owner := range pod.Metadata.Owners {
-		if workloadAPI(owner.Kind) != "" {
+		if kindOf(&owner) != "" {
 			kind, name = owner.Kind, owner.Name
 		}
 	}
@@ -46,15 +63,15 @@ func (pod *podState) workload() *journal.Workload {
 	return w
 }
 
-// readWanted finds out whether a vacancy should be filled. It returns nil after a failure that
-// may pass, and a note without a reason if Kubernetes does not tell.
+// readWanted finds out whether a vacancy should be filled. It returns nil after a
+// failure, and a note without a reason if Kubernetes does not tell.
 func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) *journal.Workload {
 	w := &journal.Workload{Name: v.Workload.Name, Pod: v.Workload.Pod}
 	namespace, rest, _ := strings.Cut(w.Name, "/")
 	kind, name, _ := strings.Cut(rest, "/")
 	if w.Pod != "" {
 		var pod podState
-		if err := p.get(ctx, p.request("/api/v1", namespace, "pods").Name(w.Pod), &pod); err != nil && !apierrors.IsNotFound(err) {
+		if err := p.get(ctx, p.request("/api/v1", namespace, "pods").Name(w.Pod), &pod); err != nil && !isDeletion(err) {
 			return nil
 		}
 		if c := pod.initContainerAt(v.Stopped); c != nil {
@@ -66,7 +83,7 @@ func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) *journa
 		}
 	}
 	var err error
-	if w.Wanted, w.Reason, err = p.wantsPod(ctx, namespace, kind, name); err != nil && !apierrors.IsForbidden(err) {
+	if w.Wanted, w.Reason, err = p.wantsPod(ctx, namespace, kind, name); err != nil {
 		return nil
 	}
 	return w
@@ -77,7 +94,7 @@ func (p *podFinder) wantsPod(ctx context.Context, namespace, kind, name string) 
 	var w workloadState
 	title, resource := kind+" "+name, strings.ToLower(kind)+"s"
 	err = p.get(ctx, p.request(workloadAPI(kind), namespace, resource).Name(name), &w)
-	isDeleted := apierrors.IsNotFound(err) || !w.Metadata.DeletedBy.IsZero()
+	isDeleted := isDeletion(err) || !w.Metadata.DeletedBy.IsZero()
 	switch owners := w.Metadata.Owners; {
 	case isDeleted && kind != "Pod":
 		return false, title + " was deleted", nil
@@ -91,13 +108,13 @@ func (p *podFinder) wantsPod(ctx context.Context, namespace, kind, name string) 
 		return false, title + " is suspended", nil
 	case w.matchesNoNode() && p.recorder.HasWantedLeaders():
 		return false, title + " matches no node", nil
-	case w.has("Failed") && len(owners) > 0 && owners[0].Kind == "CronJob" && p.recorder.HasWantedLeaders():
+	case w.has("Failed") && len(owners) > 0 && kindOf(&owners[0]) == "CronJob" && p.recorder.HasWantedLeaders():
 		return p.wantsPod(ctx, namespace, owners[0].Kind, owners[0].Name)
 	case w.Spec.Replicas == nil || *w.Spec.Replicas > 0:
 		return true, title + " should be running", nil
 	case kind != "ReplicaSet" || len(owners) == 0:
 		return false, title + " is scaled to zero", nil
-	case owners[0].Kind == "Deployment":
+	case kindOf(&owners[0]) == "Deployment":
 		return p.wantsPod(ctx, namespace, owners[0].Kind, owners[0].Name)
 	}
 	return false, "", nil // the owner, such as an Argo Rollout, may have another ReplicaSet

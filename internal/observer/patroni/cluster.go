@@ -65,15 +65,24 @@ func (c *Cluster) primaryFault(holder string) (fault, unknown string) {
 	return "", ""
 }
 
-// strictFault is for strict synchronous mode. If Patroni has chosen no replica, any that streams can acknowledge a write.
+// strictFault is for strict synchronous mode, in which a replica must acknowledge each write. If Patroni
+// has chosen none, any that streams from the primary can. Patroni may keep the name of one that is cut off.
 func (c *Cluster) strictFault(holder string) (fault, unknown string) {
 	isChosen := c.SyncStandby != "" && c.SyncStandby != "*"
-	mayRun := c.IsPartial || c.hasOther(holder, func(m *Member) bool { return m.fault() == "" })
+	for name, m := range c.Members {
+		isNamed := slices.ContainsFunc(strings.Split(c.SyncStandby, ","), func(s string) bool { return strings.EqualFold(strings.TrimSpace(s), name) })
+		streams := m.Replication == "streaming"
+		switch {
+		case name == holder || m.fault() != "":
+		case isNamed && (streams || !m.reportsReplication()), !isChosen && streams && cmp.Or(m.Tags.ReplicateFrom, holder) == holder:
+			return "", ""
+		}
+	}
 	switch {
-	case isChosen && mayRun, c.hasOther(holder, func(m *Member) bool { return m.Replication == "streaming" }):
+	case isChosen && c.IsPartial:
 		return "", ""
-	case isChosen, mayRun:
-		return "", "strict synchronous mode needs a replica, and none is known to stream"
+	case isChosen, c.IsPartial, c.hasOther(holder, func(m *Member) bool { return m.fault() == "" }):
+		return "", "strict synchronous mode needs a replica, and none is known to stream from " + holder
 	}
 	return "has no replica, without which strict synchronous mode blocks all writes", ""
 }

@@ -82,12 +82,13 @@ func (p *player) state() (state string) {
 // Each | of a script stands for a look at the state, which for a led cluster is its address.
 func TestWhatTheKeysShow(t *testing.T) {
 	const (
-		single   = "a running primary; leader a; initialize 1; "
-		pair     = single + "b running replica; "
-		paused   = pair + `config {"pause": true}; `
-		failsafe = pair + `config {"failsafe_mode": "on"}; `
-		strict   = pair + `sync {"sync_standby": "b"}; config {"synchronous_mode": "quorum", "synchronous_mode_strict": true}; `
-		aDies    = "delete leader members/a; "
+		single    = "a running primary; leader a; initialize 1; "
+		pair      = single + "b running replica; "
+		paused    = pair + `config {"pause": true}; `
+		failsafe  = pair + `config {"failsafe_mode": "on"}; `
+		strict    = single + `b running replica b streaming; sync {"sync_standby": "b"}; config {"synchronous_mode": "quorum", "synchronous_mode_strict": true}; `
+		cascading = `members/c {"state": "running", "replication_state": "streaming", "tags": {"replicatefrom": "b"}}`
+		aDies     = "delete leader members/a; "
 	)
 	for _, test := range []struct{ name, script, want string }{
 		{"a promotion hangs", pair + aDies + "leader b | b running promoted | restart | b running master", "down | down | down | b"},
@@ -100,7 +101,12 @@ func TestWhatTheKeysShow(t *testing.T) {
 		{"forgotten, and back", failsafe + aDies + "forget | a running primary; leader a", "not-wanted | a"},
 		{"a clean stop in that mode", failsafe + "a stopped primary; delete leader | delete members/a", "down | down"},
 		{"that mode is off again", failsafe + `failsafe {"a": "x"}; config {}; ` + aDies, "down"},
-		{"strict mode", strict + `| sync {"sync_standby": null} | delete members/b | b running replica b streaming`, "a | unknown | down | a"},
+		{
+			"strict mode", strict + `| b running replica | sync {"sync_standby": null} | delete members/b | b running replica b streaming`,
+			"a | unknown | unknown | down | a",
+		},
+		{"only a cascading replica streams", strict + `b running replica; ` + cascading + `| sync {"sync_standby": null}`, "unknown | unknown"},
+		{"an old Patroni never says that it streams", strict + `members/b {"state": "running", "version": "3.0.2"}`, "a"},
 		{"it does not apply to a standby cluster", strict + "a running standby_leader; delete sync", "a"},
 		{"the last replica", pair + "delete members/b | restart | b running replica", "a warns | a warns | a"},
 		{"it has taken over", pair + aDies + "leader b; b running primary", "b warns"},

@@ -3,17 +3,21 @@ package patroni
 import (
 	"encoding/json"
 	"fmt"
+
+	"golang.org/x/mod/semver"
 )
 
 // Member is what a member says of itself, in its key or in the annotation of its pod.
 type Member struct {
 	State       string `json:"state"`
 	Role        string `json:"role"`
-	Replication string `json:"replication_state"` // older versions lack it
+	Replication string `json:"replication_state"`
+	Version     string `json:"version"`
 	Postgres    string `json:"conn_url"`
 	API         string `json:"api_url"`
 	Tags        struct {
-		NoFailover mode `json:"nofailover"`
+		NoFailover    mode   `json:"nofailover"`
+		ReplicateFrom string `json:"replicatefrom"`
 	} `json:"tags"`
 }
 
@@ -30,6 +34,12 @@ func (m *Member) fault() string {
 		return ""
 	}
 	return fmt.Sprintf("is in the state %.60q", m.State)
+}
+
+// reportsReplication is false for a Patroni before 3.0.4, which never says that it streams.
+func (m *Member) reportsReplication() bool {
+	version := "v" + m.Version
+	return !semver.IsValid(version) || semver.Compare(version, "v3.0.4") >= 0
 }
 
 // isRestarting is also true during the checkpoint before a restart, in which PostgreSQL still serves.
