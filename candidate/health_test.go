@@ -3,6 +3,7 @@ package candidate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -193,6 +194,43 @@ func TestHealthIsReportedAfterSilence(t *testing.T) {
 		a.client.reconnect()
 		sim.waitFor(t, "a is fit again", isFit("a"))
 		sim.waitFor(t, "a leads again", func(g *view.Group) bool { return isLedBy("a")(g) && a.isLeading() })
+	})
+}
+
+func TestLastingFailureOfAStandbyIsReportedRarely(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, managedPolicy())
+		startService(t, sim, "a")
+		sim.waitFor(t, "a leads", isLedBy("a"))
+		var fault atomic.Value
+		fault.Store("no space left")
+		startService(t, sim, "b", func(c *Config, _ *Callbacks) {
+			c.Checks = []health.Check{diskCheck(func(context.Context) error {
+				if fault.Load() == "" {
+					return nil
+				}
+				return fmt.Errorf("%s at %d", fault.Load(), time.Now().Unix())
+			})}
+		})
+		for _, step := range []struct {
+			fault   string
+			lasts   time.Duration
+			records int
+		}{
+			{"no space left", time.Hour, 2 + 3 + 3}, // two while its health is unknown, failureThreshold, and one in 15 minutes
+			{"read-only", time.Minute, 1},
+			{"", time.Minute, 1},
+			{"read-only", time.Minute, 3},
+		} {
+			fault.Store(step.fault)
+			before := sim.countRecords("health")
+			advance(step.lasts)
+			require.Equal(t, step.records, sim.countRecords("health")-before, step.fault)
+			sim.update(func() {
+				require.Equal(t, step.fault == "", sim.core.View().Group(group).Candidates["b"].Rank == "pass")
+			})
+		}
+		require.Zero(t, sim.countRecords("stale"), "its heartbeats show that it is alive")
 	})
 }
 

@@ -37,8 +37,8 @@ type healthReporter struct {
 }
 
 // reportFilter decides which check results are worth a record in the journal.
-// The embedded Filter lets every failure through, but suppresses passing runs
-// once enough of them were reported. That is only right while the journal still
+// The embedded Filter suppresses passing runs once enough of them were reported,
+// and lasting does the same for a standby's unchanged failures. That is only right while the journal still
 // counts the earlier reports, so reportFilter resets the Filter whenever this
 // is in doubt:
 //
@@ -48,6 +48,7 @@ type healthReporter struct {
 //     the last report.
 type reportFilter struct {
 	*health.Filter
+	lasting lastingFailures
 
 	// lastReport is the sequence of the newest report in the journal, or 0
 	// if there is none since the last reset.
@@ -64,6 +65,7 @@ type reportFilter struct {
 // state of the reportFilter.
 func (f *reportFilter) Reset() {
 	f.Filter.Reset()
+	clear(f.lasting.byCheck)
 	f.lastReport = 0
 	f.resetAfterSending = false
 }
@@ -116,7 +118,7 @@ func newHealthReporter(c *candidate, checks []health.Check) (*healthReporter, er
 		candidate: c,
 		runner:    runner,
 		wakeSend:  make(chan struct{}, 1),
-		filter:    reportFilter{Filter: health.NewFilter(1)},
+		filter:    reportFilter{Filter: health.NewFilter(1), lasting: lastingFailures{byCheck: map[string]reportedFailure{}}},
 		failing:   map[string]bool{},
 	}, nil
 }
@@ -141,6 +143,8 @@ func (r *healthReporter) setJournalState(s *client.Standing, hasJoin bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.filter.SetThreshold(s.Policy.Health.SuccessThreshold)
+	r.filter.lasting.threshold = s.Policy.Health.FailureThreshold
+	r.filter.lasting.isUnhealthyStandby = hasJoin && s.Health == "fail" && len(s.Terms) == 0
 	if hasJoin && s.Health == "unknown" {
 		r.filter.handleUnknownHealth(s.Sequence)
 	}
@@ -162,12 +166,13 @@ func (r *healthReporter) handleResult(result health.Result) {
 	if allPass {
 		c.lease.setLastPassingHealthRun(result.Run)
 	}
+	isRenewing := c.lease.isRenewing()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.logChange(result)
 	r.filter.handleReconnects(c.cfg.Client.Reconnects(), len(r.pending) > 0)
-	if !r.filter.ShouldReport(result) {
+	if r.filter.lasting.isKnown(result, isRenewing) || !r.filter.ShouldReport(result) {
 		return
 	}
 

@@ -90,7 +90,7 @@ type lease struct {
 	// progress.
 	revision          uint64 // revision of the heartbeat key, or 0 if there is none
 	ownsHeartbeatKey  bool   // the key holds a heartbeat of this process
-	lastRenewalFailed bool   // suppresses repeated warnings
+	lastRenewalFailed bool
 	probe             probe
 }
 
@@ -195,6 +195,13 @@ func (l *lease) setLastPassingHealthRun(run uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.heartbeat.Run = max(l.heartbeat.Run, run)
+}
+
+// isRenewing reports whether the last heartbeat was stored.
+func (l *lease) isRenewing() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !l.lastRenewalFailed
 }
 
 // allEpochs is at least as high as any epoch. As the value of endedUpToEpoch it

@@ -2,6 +2,7 @@ package candidate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -54,7 +55,7 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 	if err := c.admission.check(ctx); err != nil {
 		return nil, err
 	}
-	longest := maxRetryWait
+	longest, wasFull := maxRetryWait, false
 	if c.lease.isHolder.Load() {
 		longest = holderRetryWait
 	}
@@ -71,7 +72,12 @@ func (c *candidate) append(ctx context.Context, pending func() []journal.Event) 
 		}
 
 		c.noteJournalContact(journalUnreachable)
-		c.logger.Debug("the journal did not acknowledge events", "error", err, "retryIn", wait)
+		if errors.Is(err, journal.ErrFull) && !wasFull {
+			wasFull = true
+			c.logger.Warn("the journal is full, so this candidate has to wait", "error", err)
+		} else {
+			c.logger.Debug("the journal did not acknowledge events", "error", err, "retryIn", wait)
+		}
 	}
 	return nil, context.Cause(ctx)
 }
