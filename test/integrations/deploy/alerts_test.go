@@ -100,19 +100,19 @@ func (f fault) test() map[string]any {
 	faulty := healthySeries()
 	maps.Copy(faulty, f.changes)
 	var input, want []map[string]any
-	for namespace, all := range map[string]series{"well": healthySeries(), "faulty": faulty} {
+	for cluster, all := range map[string]series{"well": healthySeries(), "faulty": faulty} {
 		for key, values := range all {
 			name, labels, _ := strings.Cut(key, " ")
 			input = append(input, map[string]any{
-				"series": fmt.Sprintf(`journald_%s{namespace=%q,job="j",env="prod",%s}`, name, namespace, labels), "values": values,
+				"series": fmt.Sprintf(`journald_%s{cluster=%q,namespace="n",job="j",env="prod",%s}`, name, cluster, labels), "values": values,
 			})
 		}
 	}
 	for alert := range strings.FieldsSeq(f.alerts) {
-		want = append(want, map[string]any{"labels": fmt.Sprintf(`{alertname=%q,namespace="faulty",job="j",env="prod"}`, alert), "value": 1})
+		want = append(want, map[string]any{"labels": fmt.Sprintf(`{alertname=%q,cluster="faulty",namespace="n",job="j",env="prod"}`, alert), "value": 1})
 	}
 	return map[string]any{"interval": "1m", "input_series": input, "promql_expr_test": []map[string]any{{
-		"expr": `max by (alertname, namespace, job, env) (ALERTS{alertstate="firing"})`, "eval_time": "30m", "exp_samples": want,
+		"expr": `max by (alertname, cluster, namespace, job, env) (ALERTS{alertstate="firing"})`, "eval_time": "30m", "exp_samples": want,
 	}}}
 }
 

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. journald_alerts_active is 1 once a condition has lasted as long as the policy allows, so these
-# rules need no `for`. All instances export the same alerts. The labels namespace and job tell installations apart,
+# rules need no `for`. All instances export the same alerts. The labels cluster, namespace and job tell installations apart,
 # and all other labels of a target are passed on, except instance and pod.
 groups:
   - name: journald
@@ -7,12 +7,12 @@ groups:
       - record: journald:down
         expr: >-
           group without (instance, pod) (last_over_time(journald_projector_active[1d]))
-          unless on (namespace, job) journald_projector_active == 1
+          unless on (cluster, namespace, job) journald_projector_active == 1
       # An outage of journald is no recovery, so its alerts stay open until an instance is active again.
       - record: journald:alerts_open
         expr: >-
           max without (instance, pod) (journald_alerts_active) > 0
-          or (journald:alerts_open and on (namespace, job) journald:down)
+          or (journald:alerts_open and on (cluster, namespace, job) journald:down)
       - alert: NoLeader
         expr: 'max without (name) (journald:alerts_open{name="NoLeader"})'
         labels: {severity: critical}
@@ -290,7 +290,7 @@ groups:
             It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large
             journal. Otherwise check the disk and the network of this server, and restart no other one meanwhile.
       - alert: StreamLeaderless
-        expr: max without (instance, pod) (journald_stream_has_leader) unless on (namespace, job, stream) journald_stream_has_leader > 0
+        expr: max without (instance, pod) (journald_stream_has_leader) unless on (cluster, namespace, job, stream) journald_stream_has_leader > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -299,7 +299,7 @@ groups:
             Nothing can be written to it until a majority of the servers with its copies run and reach each other.
             `journald status` shows which members are unreachable.
       - alert: LeasesNotRenewable
-        expr: max without (instance, pod) (journald_leases_renewable) unless on (namespace, job) journald_leases_renewable > 0
+        expr: max without (instance, pod) (journald_leases_renewable) unless on (cluster, namespace, job) journald_leases_renewable > 0
         labels: {severity: critical}
         annotations:
           summary: "No lease can be renewed"
@@ -311,7 +311,7 @@ groups:
         expr: >-
           max without (name) (journald:alerts_open{name="NotObserved"})
           or (max without (instance, pod) (journald_observer_blind > 0 and journald_observer_blind offset 2m > 0)
-          unless on (namespace, job) journald:alerts_open{name=~"NotObserved|LeaderUnknown"})
+          unless on (cluster, namespace, job) journald:alerts_open{name=~"NotObserved|LeaderUnknown"})
         labels: {severity: warning}
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
@@ -337,7 +337,7 @@ groups:
             Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause,
             and `journald notify test` tries it.
       - alert: ArchiveBehind
-        expr: min without (instance, pod) (journald_archive_lag_seconds) unless on (namespace, job) journald_archive_lag_seconds <= 60
+        expr: min without (instance, pod) (journald_archive_lag_seconds) unless on (cluster, namespace, job) journald_archive_lag_seconds <= 60
         for: 1m
         labels: {severity: warning}
         annotations:
