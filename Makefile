@@ -174,7 +174,7 @@ soak: testenv ## search the orders of events deeply; test CHECKS new cases of ea
 interop: testenv releases ## run every case with Curator, Flink, Druid, Patroni, Keycloak and the lock recipes, in three hours; test-all has the short ones
 	@.ci/install interop
 	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -p 1 -timeout 3h -v $(TESTFLAGS) ./test/integrations/interop ./test/integrations/flinkha ./test/integrations/druidha ./test/integrations/observe \
-		./test/integrations/clients ./test/integrations/locks ./test/faults/run ./projector/conformance
+		./test/integrations/clients ./test/integrations/locks ./test/integrations/roles ./test/faults/run ./projector/conformance
 	JOURNALD_INTEROP=1 go test -tags servers,faults,interop -count 1 -timeout 1h -v $(TESTFLAGS) ./test/load/operator
 	JOURNALD_MODFILE=go.mod go test -tags servers,faults -count 1 -v $(TESTFLAGS) ./test/load/operator # the oldest controller-runtime
 

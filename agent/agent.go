@@ -46,6 +46,8 @@ type Options struct {
 	// Stopped states that [LoadedConfig.StopPreviousRun] has succeeded, so
 	// Run doesn't call it again.
 	Stopped bool
+
+	role *roleProbe // set by [LoadedConfig.Options] if the file has the key role
 }
 
 // Hook passes a notice to the process, such as the order to stop leading. It
@@ -100,6 +102,9 @@ func (a *Agent) validate() error {
 
 	o := &a.opts
 	require(o.Elector == nil, "Elector is for candidates that lead by themselves; set OtherProcess")
+	if o.role != nil {
+		return nil // Load has checked the rest
+	}
 	if o.OtherProcess {
 		require(o.OnGranted == nil && o.OnRevoked == nil,
 			"OnGranted and OnRevoked have no use with OtherProcess")
@@ -128,7 +133,11 @@ func (a *Agent) validate() error {
 // [candidate.Config.StopWithin]. This process should exit then.
 //
 // In a managed group Run first does the same as [LoadedConfig.StopPreviousRun].
+// With a [Role] it only reports, and leaves a process that leads alone when ctx ends.
 func (a *Agent) Run(ctx context.Context) error {
+	if a.opts.role != nil {
+		return a.reportRole(ctx)
+	}
 	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	a.runCtx = runCtx

@@ -35,27 +35,10 @@ func (l *loader) addCheck(i int) {
 		return
 	}
 
-	// All kinds share one Settings struct, so the parser accepts settings that
-	// belong to another kind. Reject them here instead of ignoring them.
-	for kind, settings := range settingsByKind() {
-		for _, name := range settings {
-			settingKey := key + ".settings." + name
-			if kind != c.Kind && l.IsSet(settingKey) {
-				l.Fail(settingKey, "is for checks of kind %s, and this one is of kind %s", kind, c.Kind)
-			}
-		}
-	}
-
-	probe, err := c.newProbe()
-	if err != nil {
-		// The problems are reported below. Validate would report a missing
-		// probe as one more.
+	probe, isValid := l.probeOf(c, key)
+	if !isValid { // Validate would report a missing probe as one more problem
 		probe = func(context.Context) error { return nil }
 	}
-	for _, err := range errtext.Split(err) {
-		l.Fail(key+".settings", "%s", err)
-	}
-
 	check := health.Check{
 		Name:     c.Name,
 		Period:   time.Duration(c.Period),
@@ -69,6 +52,26 @@ func (l *loader) addCheck(i int) {
 		l.require(key+".name", l.Checks[j].Name != c.Name, "there are two checks named %q", c.Name)
 	}
 	l.checks = append(l.checks, check)
+}
+
+// probeOf returns the probe for a check of a valid kind, or records its problems.
+func (l *loader) probeOf(c *Check, key string) (_ health.Probe, isValid bool) {
+	// All kinds share one Settings struct, so the parser accepts settings that
+	// belong to another kind. Reject them here instead of ignoring them.
+	for kind, settings := range settingsByKind() {
+		for _, name := range settings {
+			settingKey := key + ".settings." + name
+			if kind != c.Kind && l.IsSet(settingKey) {
+				l.Fail(settingKey, "is for checks of kind %s, and this one is of kind %s", kind, c.Kind)
+			}
+		}
+	}
+
+	probe, err := c.newProbe()
+	for _, err := range errtext.Split(err) {
+		l.Fail(key+".settings", "%s", err)
+	}
+	return probe, err == nil
 }
 
 // setCheckDefaults fills in the settings that the file omits. It goes by the

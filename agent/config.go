@@ -39,6 +39,7 @@ type Config struct {
 
 	// Election is external or managed, as in the group's policy.
 	Election string  `json:"election"`
+	Role     Role    `json:"role"`
 	Checks   []Check `json:"checks"`
 	Probe    Probe   `json:"probe"`
 	Hooks    Hooks   `json:"hooks"`
@@ -49,6 +50,18 @@ type Config struct {
 	// leading when the agent ends.
 	StopWithin policy.Duration `json:"stopWithin"`
 	Log        config.Log      `json:"log"`
+}
+
+// Role tells how to ask a program that elects by itself whether it leads. The agent then reports the program's terms.
+type Role struct {
+	// Kind is exec, http or tcp. Settings are those of a check of that kind.
+	Kind     string          `json:"kind"`
+	Settings Settings        `json:"settings"`
+	Period   policy.Duration `json:"period"`
+	Deadline policy.Duration `json:"deadline"`
+	// Revision is a regular expression for a leader's answer. Its
+	// group matches a number that rises with each leader. It is optional.
+	Revision string `json:"revision"`
 }
 
 // Check is a health check.

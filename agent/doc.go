@@ -5,7 +5,8 @@
 // requests, programs or Go functions.
 //
 // In an external election the process keeps its own elector. The agent makes it
-// give up its leadership when it has to yield.
+// give up its leadership when it has to yield. If the process publishes no terms
+// itself, the agent asks it for its [Role], and reports them.
 //
 // In a managed group journald elects, and the agent starts and stops the
 // process's leadership. It releases a term only when the hook OnRevoked has

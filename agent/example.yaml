@@ -23,6 +23,12 @@ address: http://node-a:8090     # where clients reach the leader
 # managed: journald elects, and the agent makes the process start and stop leading.
 # election: external
 
+# For a program that elects by itself and tells journald nothing: how to ask it whether it leads. The kind is
+# exec, http or tcp, with the settings of such a check. A command exits with 0 for a leader, 1 for a standby and
+# 2 if the program is down. revision may find a number in a leader's answer that rises with each leader.
+# This key needs one component and an HTTP server, and excludes properties, priority, labels and probe.
+# role: {kind: http, period: 1s, deadline: 5s, revision: "", settings: {url: "http://127.0.0.1:8090/isLeader", contains: "true"}}
+
 # Health checks of the process. After failureThreshold failed runs in a row (a setting of the group's
 # policy, by default 3) a leader has to yield, if another candidate is fit. A candidate without checks
 # is never elected in place of an unhealthy leader.

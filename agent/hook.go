@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/program"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
@@ -104,7 +105,7 @@ func (r *Request) send(ctx context.Context, body []byte, omitOutput bool) error 
 	request.Header.Set("Content-Type", "application/json")
 
 	client := &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true, DialContext: new(net.Dialer).DialContext},
+		Transport:     &http.Transport{DisableKeepAlives: true, DialContext: network.Via(new(net.Dialer)).DialContext},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	response, err := client.Do(request)

@@ -29,6 +29,7 @@ type LoadedConfig struct {
 	Config
 	checks []health.Check
 	probe  health.Probe // test before each renewal of the lease, or nil
+	role   *roleProbe   // nil without the key role
 }
 
 // Options returns the options for an [Agent] with this configuration.
@@ -53,6 +54,7 @@ func (c *LoadedConfig) Options(conn client.Client, logger *slog.Logger) Options 
 		OnGranted: c.Hooks.OnGranted.hook(c.OmitOutput),
 		OnRevoked: c.Hooks.OnRevoked.hook(c.OmitOutput),
 		NoProbe:   c.probe == nil,
+		role:      c.role,
 	}
 }
 
@@ -104,7 +106,11 @@ func Load(file, server string) (*LoadedConfig, error) {
 		l.addCheck(i)
 	}
 	l.checkHooks()
-	l.setProbe()
+	if l.hasRole() {
+		l.setRole()
+	} else {
+		l.setProbe()
+	}
 	l.require("stopWithin", l.StopWithin > 0,
 		"%s is not a positive duration; write it like 15s", l.StopWithin)
 	l.requireOneOf("log.level", l.Log.Level, "debug", "info", "warn", "error")
@@ -159,7 +165,7 @@ func (l *loader) checkServer() {
 func (l *loader) checkCandidate() {
 	l.requireOneOf("election", l.Election, policy.External, policy.Managed)
 	l.require("components", len(l.Components) > 0, "is missing; it lists what the candidate may lead")
-	l.require("address", l.Address != "" || l.Election != policy.Managed,
+	l.require("address", l.Address != "" || (l.Election != policy.Managed && !l.hasRole()),
 		"is missing; it is where clients find the leader")
 
 	// The journal has the rules for names and labels. Apply them by validating
@@ -202,7 +208,7 @@ func (l *loader) checkHooks() {
 		action            *Action
 		required, allowed bool
 	}{
-		{name: "onYield", action: &l.Hooks.OnYield, required: !managed, allowed: true},
+		{name: "onYield", action: &l.Hooks.OnYield, required: !managed && !l.hasRole(), allowed: true},
 		{name: "onFit", action: &l.Hooks.OnFit, required: false, allowed: !managed},
 		{name: "onGranted", action: &l.Hooks.OnGranted, required: managed, allowed: managed},
 		{name: "onRevoked", action: &l.Hooks.OnRevoked, required: managed, allowed: managed},

@@ -2,21 +2,15 @@ package health
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/lib/eventtext"
+	"github.com/leadership-journal/journald/internal/lib/httpprobe"
 	"github.com/leadership-journal/journald/internal/lib/redact"
-	"github.com/leadership-journal/journald/internal/lib/utf8text"
-
-	"github.com/leadership-journal/journald/internal/lib/network"
 )
 
 // HTTP checks the response of a web server. It opens a new connection for each
@@ -36,20 +30,12 @@ type HTTP struct {
 	OmitBody bool
 }
 
-// maxBody is the number of bytes of a response body that are read.
-const maxBody = 64 << 10
-
 // Probe returns a probe of the server. It returns an error if the settings are
 // invalid.
 func (h HTTP) Probe() (Probe, error) {
-	transport, err := h.newTransport()
+	client, err := httpprobe.New(h.CA)
 	if err := errors.Join(err, h.validate()); err != nil {
 		return nil, err
-	}
-
-	client := &http.Client{
-		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return func(ctx context.Context) error { return h.check(ctx, client) }, nil
 }
@@ -71,61 +57,19 @@ func (h HTTP) validate() error {
 	)
 }
 
-func (h HTTP) newTransport() (*http.Transport, error) {
-	t := &http.Transport{DisableKeepAlives: true, DialContext: network.Via(new(net.Dialer)).DialContext}
-	if h.CA == "" {
-		return t, nil
-	}
-
-	text, err := utf8text.ReadFile(h.CA)
-	if err != nil {
-		return nil, fmt.Errorf("read the CA: %w", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate in a PEM block", h.CA)
-	}
-	t.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	return t, nil
-}
-
 // check sends a request, and compares the response with the settings.
-func (h HTTP) check(ctx context.Context, client *http.Client) error {
+func (h HTTP) check(ctx context.Context, client *httpprobe.Client) error {
 	redactedURL := redact.Secrets(h.URL)
-	method := h.Method
-	if method == "" {
-		method = http.MethodGet
-	}
-	request, err := http.NewRequestWithContext(ctx, method, h.URL, http.NoBody)
-	if err != nil {
+	switch response, err := client.Ask(ctx, h.Method, h.URL); {
+	case err != nil:
 		return err
+	case response.Has(h.Status):
+		return errorUnless(strings.Contains(response.Body, h.Contains), "the answer of %s does not contain %q", redactedURL, h.Contains)
+	case h.OmitBody:
+		return fmt.Errorf("%s answers %s", redactedURL, response.Status)
+	default:
+		return fmt.Errorf("%s answers %s: %s", redactedURL, response.Status, firstLine(response.Body))
 	}
-
-	response, err := client.Do(request)
-	if err != nil {
-		return redact.Request(err)
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody))
-	if err != nil {
-		return fmt.Errorf("read the answer of %s: %w", redactedURL, err)
-	}
-
-	if !h.hasExpectedStatus(response.StatusCode) {
-		if h.OmitBody {
-			return fmt.Errorf("%s answers %s", redactedURL, response.Status)
-		}
-		return fmt.Errorf("%s answers %s: %s", redactedURL, response.Status, firstLine(string(body)))
-	}
-	return errorUnless(strings.Contains(string(body), h.Contains),
-		"the answer of %s does not contain %q", redactedURL, h.Contains)
-}
-
-func (h HTTP) hasExpectedStatus(status int) bool {
-	if h.Status == 0 {
-		return 200 <= status && status < 300
-	}
-	return status == h.Status
 }
 
 // firstLine returns the start of a response body in a form that can be stored

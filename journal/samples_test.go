@@ -182,6 +182,7 @@ func TestMembersSinceRules3(t *testing.T) {
 		"yield":    `{"session":"s","reason":"x","balances":true,"projector":7,"basis":0,"seen":90}`,
 		"push":     `{"target":"t","intent":4,"attempt":1,"outcome":"ok","retires":true,"adopts":"1f","projector":7,"basis":40}`,
 		"hold":     `{"session":"s","reason":"x","projector":7,"basis":40,"ahead":2,"relayed":true}`,
+		"confirm":  `{"session":"s","candidate":"a","address":"a:1","attempt":1,"ready":true}`,
 		"ready":    `{"session":"s","ready":true,"unfitStandbys":"b is stopped"}`,
 		"clear":    `{"name":"NoLeader","reason":"x","led":true,"projector":7,"basis":40}`,
 		"withdraw": `{"session":"s","reason":"x","ends":true}`,
@@ -207,7 +208,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		}
 		if slices.Contains([]string{"Adopts", "Retires", "Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
 			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Waited", "AlertAfter", "GaveUp", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
-			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "watchUse", "watchObstacle", "alertRenewed", "alertSubject", "clearLed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "watchUse", "watchObstacle", "confirmReady", "alertRenewed", "alertSubject", "clearLed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if at == "takeover" && (f.Name == "Needs" || f.Name == "FinishedBy") {

@@ -207,6 +207,7 @@ func (d *Confirm) scan(s *scanner) {
 	d.Address = s.repeatedString(`,"address":"`, &s.lastValues.address)
 	d.Properties = s.properties(`,"properties":{`)
 	d.Attempt = s.number(`,"attempt":`)
+	d.Ready = s.skip(`,"ready":true`)
 }
 
 func (d *Ready) scan(s *scanner) {

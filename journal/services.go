@@ -158,6 +158,8 @@ type Confirm struct {
 	Address    string            `json:"address"`
 	Properties map[string]string `json:"properties,omitempty"`
 	Attempt    uint64            `json:"attempt"` // rises within the session
+	// Ready says that the leader serves from now on, so that it sends no [Ready]. It counts from version 10 of the rules on.
+	Ready bool `json:"ready,omitzero"`
 	unknownMembers
 }
 

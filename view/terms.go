@@ -280,6 +280,9 @@ func (f *recordApplier) applyConfirm(d *journal.Confirm) judgement {
 	if !t.Confirmed {
 		f.beginRun(c)
 	}
+	if d.Ready && t.Ready == "" && f.group.has(feature.ReadyConfirms) {
+		t.Ready = "true"
+	}
 	f.markConfirmed()
 	if c.Handover != nil {
 		c.Handover.InVain = nil // candidates that failed to confirm get another chance

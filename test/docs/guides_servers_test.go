@@ -162,7 +162,7 @@ func TestOperations(t *testing.T) {
 	s.Follow(page(t, "operations/maintenance", "Move leadership"))
 	s.Follow(page(t, "reference/command-line", "Scripts"))
 	s.Follow(page(t, "operations/maintenance",
-		"Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a candidate"))
+		"Announcing a stop", "Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a candidate"))
 	s.Follow(page(t, "operations/on-call"))
 	s.Await("journald history jobs/worker", "… worker-3 …\n… worker-2 …\n… worker-1 …")
 }
@@ -238,6 +238,12 @@ func TestAgent(t *testing.T) {
 	s.Write("agent.yaml", s.Run("cat agent.yaml")) // with this test's disk and addresses
 	s.Follow(steps[1:])
 	s.Await("journald get candidates druid-prod", "…http://node-a:8090 …")
+}
+
+func TestRole(t *testing.T) {
+	s := newShell(t)
+	serve(s)
+	s.Follow(page(t, "guides/report-a-role", "Try it"))
 }
 
 func TestExport(t *testing.T) {

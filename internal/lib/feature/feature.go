@@ -83,9 +83,11 @@ const (
 
 	PlainObservers Feature = 9 // rule Mutex, and observers don't guess whether a lock was released
 
-	PassiveAlerts Feature = 10 // rule Facts: notes record silences and lapses, and nothing that elects reads a page
-	Mutes         Feature = 10 // rule Mute
-	SeamlessTerms Feature = 10 // short terms without downtime, failures or restarts are no crash loop
-	Visits        Feature = 10 // a standby that comes and goes leaves a finished service finished
-	BareWatches   Feature = 10 // a service's watch without a sequence says nothing about the fence
+	PassiveAlerts  Feature = 10 // rule Facts: notes record silences and lapses, and nothing that elects reads a page
+	Mutes          Feature = 10 // rule Mute
+	SeamlessTerms  Feature = 10 // short terms without downtime, failures or restarts are no crash loop
+	Visits         Feature = 10 // a standby that comes and goes leaves a finished service finished
+	ReadyConfirms  Feature = 10 // a confirm may say that the leader is ready
+	NestedOptional Feature = 10 // a * at the end of a pattern in optional also matches slashes
+	BareWatches    Feature = 10 // a service's watch without a sequence says nothing about the fence
 )

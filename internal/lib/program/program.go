@@ -46,9 +46,15 @@ func Find(command []string) error {
 // can't act after a successor of this process has started. Only Windows also
 // kills the program's children then.
 func (p Program) Run(ctx context.Context) error {
+	_, err := p.Output(ctx)
+	return err
+}
+
+// Output is [Program.Run], and also returns the last 4 KiB that a successful program has printed, with any secrets in them.
+func (p Program) Output(ctx context.Context) (string, error) {
 	output, sink, err := collectOutput()
 	if err != nil {
-		return fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.Command[0], err)
 	}
 	cmd := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...)
 	cmd.Dir = p.Dir
@@ -69,7 +75,7 @@ func (p Program) Run(ctx context.Context) error {
 	release, err := startGroup(cmd)
 	_ = sink.Close() // the program has its own copy, and nothing was written to this one
 	if err != nil {
-		return fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.Command[0], err)
 	}
 	if err = cmd.Wait(); err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		err = output.awaitEnd(ctx)
@@ -86,10 +92,10 @@ func (p Program) Run(ctx context.Context) error {
 	text := output.finish()
 	switch err := errors.Join(err, release()); {
 	case err == nil:
-		return nil
+		return string(output.tail.data), nil
 	case p.OmitOutput:
-		return fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.Command[0], err)
 	default:
-		return fmt.Errorf("%s: %w: %s", p.Command[0], err, text)
+		return "", fmt.Errorf("%s: %w: %s", p.Command[0], err, text)
 	}
 }

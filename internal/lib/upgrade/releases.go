@@ -30,6 +30,8 @@ func releaseOf(rules int) release {
 			"`journald mute` can announce maintenance.",
 			"Quick handovers between running processes are no crash loop, and a standby's visit to a finished service pages nobody.",
 			"A leader that falls silent during an open page raises no second one, and no page influences an election.",
+			"The next leaders of lock reports and campaigns count as ready, so that a load balancer's health check finds them.",
+			"A * at the end of a pattern in policy.optional also matches slashes, so preview-* covers preview-7/web.",
 			"A service's watch without a sequence is no drift if it has seen the right entry.",
 		}},
 	}[rules]

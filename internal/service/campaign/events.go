@@ -132,7 +132,7 @@ func (c *call) confirm(ctx context.Context) error {
 }
 
 func (s *state) confirmation(address string) *journal.Confirm {
-	confirm := &journal.Confirm{Session: s.term.Session, Candidate: s.term.Candidate, Address: address, Attempt: 1}
+	confirm := &journal.Confirm{Session: s.term.Session, Candidate: s.term.Candidate, Address: address, Attempt: 1, Ready: true}
 	for _, a := range s.term.Attempts {
 		confirm.Attempt = max(confirm.Attempt, a.Attempt+1)
 	}

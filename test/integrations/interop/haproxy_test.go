@@ -16,9 +16,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
@@ -60,6 +62,27 @@ func TestHAProxyFindsTheLeader(t *testing.T) {
 	proxy.await("api-1 UP, api-2 DOWN")
 	elect("api-2")
 	proxy.await("api-1 DOWN, api-2 UP")
+}
+
+// On the routes lock and campaign a leader can't report that it is ready, so its confirmation says that.
+func TestHAProxyFindsTheLeaderOfARoute(t *testing.T) {
+	for route, fields := range map[string]string{"lock": `, "session": "1"`, "campaign": ""} {
+		t.Run(route, func(t *testing.T) {
+			server := bin.Start(t, "--data", t.TempDir())
+			proxy := startHAProxy(t, server.URL())
+			var last api.CampaignResult
+			wait.Until(t, "only api-1 is up", func() bool {
+				body := fmt.Sprintf(`{"candidate": "api-1", "incarnation": "1", "address": "api-1:80", "cursor": %q%s}`, last.Cursor, fields)
+				if route == "campaign" {
+					body = strings.Replace(body, "{", fmt.Sprintf(`{"epoch": %d, `, last.Epoch), 1)
+				}
+				answer, err := journald.NewClient().Do(t.Context(), http.MethodPost, server.URL()+"/v1/groups/demo/components/api/"+route, []byte(body))
+				require.NoError(t, err)
+				require.NoError(t, json.Unmarshal(answer, &last))
+				return proxy.states() == "api-1 UP, api-2 DOWN"
+			})
+		})
+	}
 }
 
 // haproxy is a running HAProxy. Its page of statistics is on a Unix socket.

@@ -34,20 +34,6 @@ func TestRecipesFollowATransferAndAKill(t *testing.T) {
 	}
 }
 
-func TestStandbyIsPromotedBesideItsPrimary(t *testing.T) {
-	s := newScene(t)
-	primary := s.postgres()
-	standby := s.newStore().servePostgres("pg_basebackup -N -R -c fast -D data -h " + primary.dir)
-	s.replica("a", primary, "Primary", "")
-	s.replica("b", standby, "Primary", "")
-	s.await("a")
-	standby.sql("select pg_promote()")
-	s.await("b TwoHolders")
-	primary.kill()
-	s.await("b")
-	require.Equal(t, "a b(b and a)", s.history())
-}
-
 func TestRaftMovesOnceToItsHealthyMember(t *testing.T) {
 	s := newScene(t)
 	member := filepath.Join(s.dir, "member")

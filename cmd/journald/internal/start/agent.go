@@ -30,9 +30,10 @@ func newAgent(r *cli.Remote) *cobra.Command {
 		Short: "Run health checks, heartbeats and hooks for a process",
 		Long: "Take part in elections for a process beside the agent. The agent runs health checks,\n" +
 			"reports them to journald and sends heartbeats. It calls hooks when the process must\n" +
-			"yield, start leading or stop.\n\n" +
+			"yield, start leading or stop. With the key role it asks a process that elects by itself\n" +
+			"whether it leads, and reports that.\n\n" +
 			"SIGTERM stops the agent, after the process has stopped leading and the candidate has\n" +
-			"left. The exit code is then 0.",
+			"left. With role, a leader goes on. The exit code is then 0.",
 		Example: "  journald agent --example > agent.yaml\n" +
 			"  journald agent --config agent.yaml --check\n  journald agent --config agent.yaml",
 		Args: cobra.NoArgs,
@@ -55,7 +56,7 @@ func newAgent(r *cli.Remote) *cobra.Command {
 			if check {
 				fmt.Fprintf(r.Err, "The agent's configuration is valid: %s.\n",
 					cli.Plural(len(settings.Checks), "check"))
-				if len(settings.Checks) == 0 {
+				if len(settings.Checks) == 0 && settings.Role.Kind == "" {
 					fmt.Fprintln(r.Err,
 						"Warning: without checks the candidate does not replace an "+
 							"unhealthy leader. It can lead after\n"+

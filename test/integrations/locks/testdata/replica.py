@@ -65,13 +65,6 @@ class Row(Postgres):
         self.ask("update lock set holder = null where holder = %s returning true", session)
 
 
-class Primary(Postgres):
-    def take(self, session):
-        return not self.ask("select pg_is_in_recovery()")
-
-    holds = take
-
-
 class Redis:
     revision, expiry = None, TTL * 1000
 

@@ -1,0 +1,218 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/agent"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/cmd/journald/internal/query"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/view"
+)
+
+// electing is a program that elects by itself, with an agent that asks it over HTTP.
+type electing struct {
+	*registry
+	name, file string
+	server     *httptest.Server
+	stopAgent  func()
+
+	mu    sync.Mutex
+	role  string // "leads REVISION", "stands by", "hangs" or "fails"
+	ill   bool
+	hooks []string
+}
+
+func (r *registry) electing(name, role string) *electing {
+	p := &electing{registry: r, name: name, role: role, file: filepath.Join(r.t.TempDir(), "agent.yaml")}
+	p.server = virtual.HTTPServer(r.t, p)
+	require.NoError(r.t, os.WriteFile(p.file, fmt.Appendf(nil, `
+{group: shop, components: [web], candidate: %s, address: "%[1]s:80",
+ role: {kind: http, revision: 'leads (\d+)', settings: {url: "%s/role", contains: leads}},
+ checks: [{name: disk, kind: http, period: 10s, settings: {url: "%[2]s/health"}}],
+ hooks: {onYield: {http: {url: "%[2]s/onYield"}}, onFit: {http: {url: "%[2]s/onFit"}}}}`, name, p.server.URL), 0o600))
+	p.startAgent()
+	return p
+}
+
+func (p *electing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.mu.Lock()
+	role, ill := p.role, p.ill
+	if r.Method == http.MethodPost {
+		p.hooks = append(p.hooks, r.URL.Path[1:])
+	}
+	p.mu.Unlock()
+	switch {
+	case role == "hangs":
+		<-r.Context().Done()
+	case role == "fails", r.URL.Path == "/health" && ill:
+		w.WriteHeader(http.StatusInternalServerError)
+	default:
+		_, _ = io.WriteString(w, role) // the agent tells if it gets nothing
+	}
+}
+
+func (p *electing) startAgent() {
+	settings, err := agent.Load(p.file, "")
+	require.NoError(p.t, err)
+	logger := slog.New(slog.DiscardHandler)
+	conn, err := client.Open(p.t.Context(), client.Options{
+		Server: settings.Server, Group: "shop", TokenFile: filepath.Join(p.dir, p.name), Instance: p.name, Logger: logger,
+	})
+	require.NoError(p.t, err)
+	a, err := agent.New(settings.Options(conn, logger))
+	require.NoError(p.t, err)
+	ctx, cancel := context.WithCancel(p.t.Context())
+	done := make(chan error, 1)
+	go func() { done <- a.Run(ctx) }()
+	p.stopAgent = sync.OnceFunc(func() {
+		cancel()
+		require.NoError(p.t, errors.Join(<-done, conn.Close()))
+	})
+	p.t.Cleanup(p.stopAgent)
+}
+
+func (p *electing) change(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+}
+
+func (p *electing) says(role string) { p.change(func() { p.role = role }) }
+
+func (p *electing) calledHooks() (hooks string) {
+	p.change(func() { hooks = strings.Join(p.hooks, " ") })
+	return hooks
+}
+
+// shows checks the holders of shop/web so far, its availability and its alerts, such as "a b: led".
+func (r *registry) shows(want string) {
+	r.t.Helper()
+	var got []string
+	r.journald.Projector.Read(func(v *view.View) {
+		c := v.Component("shop", "web")
+		for t := range c.EndedTerms {
+			got = slices.Insert(got, 0, t.Candidate)
+		}
+		if c.Term != nil {
+			got = append(got, c.Term.Candidate)
+		}
+		state, _ := v.Group("shop").Availability(c)
+		got = []string{strings.Join(got, " ") + ": " + string(state)}
+	})
+	require.Equal(r.t, want, strings.Join(append(got, r.alerts("shop", "web")...), " "), r.try("root replay").out)
+}
+
+// In each story a leads, and b stands by.
+func TestAgentReportsARole(t *testing.T) {
+	for name, story := range map[string]func(t *testing.T, r *registry, a, b *electing){
+		"a no ends the term at once": func(t *testing.T, r *registry, a, b *electing) {
+			a.server.Close()
+			r.play("wait 1100ms")
+			r.shows("a: down")
+			b.says("leads 2")
+			r.play("wait 1100ms")
+			r.shows("a b: led")
+			require.Contains(t, r.try("alice why shop/web").out, "refused")
+			require.Contains(t, r.request("alice", "GET", "/v1/groups/shop/components/web/leader?candidate=b", ""), `"ready":"true"`)
+		},
+		"a slow or failed answer is harmless, and a hang pages": func(_ *testing.T, r *registry, a, _ *electing) {
+			for _, role := range []string{"hangs", "fails", "leads 1"} {
+				a.says(role)
+				r.play("wait 8s")
+				r.shows("a: led")
+			}
+			a.says("hangs")
+			r.play("wait 100s")
+			r.shows("a: unknown LeaderSilent")
+		},
+		"a standby that does not answer is not offered the lead": func(t *testing.T, r *registry, _, b *electing) {
+			b.says("hangs")
+			r.play("wait 7s")
+			requireExit(t, r.try("alice transfer shop/web --reason test"), 1, "has not answered within 5s")
+		},
+		"a restart of the agents or of journald is no failover": func(t *testing.T, r *registry, a, b *electing) {
+			a.stopAgent()
+			b.stopAgent()
+			r.play("wait 20s")
+			a.startAgent()
+			b.startAgent()
+			r.play("wait 5s; restart; wait 100s; alice check; alice transfer shop/web --reason test --dry-run")
+			r.shows("a: led")
+			require.Contains(t, r.try("alice report shop").out, "100.000%")
+		},
+		"a new agent ends the term of a program that has stopped meanwhile": func(_ *testing.T, r *registry, a, _ *electing) {
+			a.stopAgent()
+			a.says("stands by")
+			a.startAgent()
+			r.play("wait 2s")
+			r.shows("a: down")
+		},
+		"a new agent that gets no answer ends nothing": func(_ *testing.T, r *registry, a, _ *electing) {
+			a.stopAgent()
+			a.says("fails")
+			a.startAgent()
+			r.play("wait 20s")
+			r.shows("a: led")
+		},
+		"an unhealthy leader yields after failureThreshold runs": func(t *testing.T, r *registry, a, b *electing) {
+			r.electing("c", "stands by")
+			a.change(func() { a.ill = true })
+			r.play("wait 20s")
+			require.Empty(t, a.calledHooks())
+			r.play("wait 20s")
+			require.Equal(t, "onYield", a.calledHooks(), r.try("root replay").out)
+			a.says("stands by")
+			b.says("leads 2")
+			r.play("wait 5s")
+			r.shows("a b: led")
+			require.Equal(t, "onYield", a.calledHooks(), "it stands back")
+			a.change(func() { a.ill = false })
+			r.play("wait 80s")
+			require.Equal(t, "onYield onFit", a.calledHooks())
+		},
+		"an unhealthy program that has yielded remains the last resort": func(t *testing.T, r *registry, a, b *electing) {
+			a.change(func() { a.ill = true })
+			r.play("wait 40s")
+			a.says("stands by")
+			b.says("leads 2")
+			r.play("wait 5s")
+			require.Equal(t, "onYield onFit", a.calledHooks())
+		},
+		"a former leader does not displace its successor": func(t *testing.T, r *registry, _, b *electing) {
+			b.says("leads 2")
+			r.play("wait 30s")
+			requireExit(t, r.try("alice check"), query.CheckCritical, "TwoHolders")
+			require.Contains(t, r.try("alice get leaders").out, "b:80")
+		},
+		"a re-election is a new term": func(_ *testing.T, r *registry, a, _ *electing) {
+			a.says("leads 2")
+			r.play("wait 2s")
+			r.shows("a a: led")
+		},
+	} {
+		virtual.Run(t, name, func(t *testing.T) {
+			r := newRegistry(t)
+			r.play("restart")
+			a, b := r.electing("a", "leads 1"), r.electing("b", "stands by")
+			r.play("wait 3s")
+			r.shows("a: led")
+			story(t, r, a, b)
+			r.play("root verify")
+		})
+	}
+}

@@ -1,0 +1,72 @@
+// Package httpprobe asks a web server for its state, for health checks and for the agent's question who leads.
+package httpprobe
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+
+	"github.com/leadership-journal/journald/internal/lib/network"
+	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/lib/utf8text"
+)
+
+// maxBody is the number of bytes of a response body that are read.
+const maxBody = 64 << 10
+
+// Client opens a new connection for each request. It uses no proxy, and follows no redirect.
+type Client struct{ http http.Client }
+
+// Response is the answer of a server.
+type Response struct {
+	Code   int
+	Status string // the code with its text
+	Body   string // its beginning
+	IsCut  bool   // there may be more
+}
+
+// New returns a client that trusts the CAs in a PEM file or, if caFile is empty, those of the system.
+func New(caFile string) (*Client, error) {
+	t := &http.Transport{DisableKeepAlives: true, DialContext: network.Via(new(net.Dialer)).DialContext}
+	if caFile != "" {
+		text, err := utf8text.ReadFile(caFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the CA: %w", err)
+		}
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s has no certificate in a PEM block", caFile)
+		}
+		t.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+	}
+	return &Client{http.Client{
+		Transport:     t,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}, nil
+}
+
+// Ask sends a request, by default a GET. Its errors have no secrets.
+func (c *Client) Ask(ctx context.Context, method, url string) (*Response, error) {
+	request, err := http.NewRequestWithContext(ctx, cmp.Or(method, http.MethodGet), url, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return nil, redact.Request(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody))
+	if err != nil {
+		return nil, fmt.Errorf("read the answer of %s: %w", redact.Secrets(url), err)
+	}
+	return &Response{response.StatusCode, response.Status, string(body), len(body) == maxBody}, nil
+}
+
+// Has reports whether the response has this status or, if that is 0, any of 2xx.
+func (r *Response) Has(status int) bool { return r.Code == status || (status == 0 && r.Code/100 == 2) }

@@ -1,0 +1,126 @@
+//go:build servers && linux
+
+// Package roles_test runs the agent's files of docs/guides/report-a-role.md beside the real programs.
+package roles_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+)
+
+const install = "install what is missing with `.ci/install interop`"
+
+var program journald.Program
+
+func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
+
+// isolated runs a test in a copy of this process, whose network has no route out. The kernel ends all of its processes with it.
+func isolated(t *testing.T, test func()) {
+	const mark = "JOURNALD_IS_ISOLATED"
+	if os.Getenv(mark) != "" {
+		require.Equal(t, 1, os.Getppid(), mark+" is not for users to set")
+		test()
+		return
+	}
+	require.Zero(t, os.Geteuid(), "network namespaces need root")
+	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
+		"sh", "-c", `"$@"; exit $?`, "init", os.Args[0], "-test.v", "-test.run", "^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), mark+"=1", "JOURNALD_PROGRAM="+program.Command(t.Context()).Path)
+	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+	testenv.Leash(cmd)
+	require.NoError(t, cmd.Run())
+}
+
+// The programs and their clients share one network. The agents reach journald through another, so that they see both sides of a split.
+const clientIP, journaldIP = "10.0.0.254", "10.0.1.254"
+
+// host is a machine: a network namespace, and a directory.
+type host struct {
+	t             *testing.T
+	name, ip, dir string
+	programs      []*exec.Cmd // the first is the one that leads
+	agent         *exec.Cmd
+	log           testenv.LogBuffer
+}
+
+func newHosts(t *testing.T, count int) (hosts []*host) {
+	run(t, "mount -t tmpfs tmpfs /run; ip link set lo up") // the first keeps the names of the namespaces private
+	for net, ip := range []string{clientIP, journaldIP} {
+		run(t, "ip link add net%d up address 02:00:00:00:00:f%[1]d type bridge; ip address add %s/24 dev net%[1]d", net, ip)
+	}
+	for i := 1; i <= count; i++ {
+		h := &host{t: t, name: fmt.Sprint("host-", i), ip: fmt.Sprint("10.0.0.", i), dir: t.TempDir()}
+		run(t, "ip netns add %s; ip -n %[1]s link set lo up", h.name)
+		for net := range 2 {
+			run(t, "ip link add %s-%d up master net%[2]d type veth peer name eth%[2]d netns %[1]s", h.name, net)
+			run(t, "ip -n %s address add 10.0.%d.%d/24 dev eth%[2]d; ip -n %[1]s link set eth%[2]d up", h.name, net, i)
+		}
+		t.Cleanup(func() {
+			if h.powerOff(); t.Failed() {
+				text := h.log.String()
+				t.Logf("%s:\n%s", h.name, text[max(len(text)-8000, 0):])
+			}
+		})
+		hosts = append(hosts, h)
+	}
+	return hosts
+}
+
+func run(t *testing.T, format string, args ...any) {
+	t.Helper()
+	output, err := exec.CommandContext(t.Context(), "sh", "-ec", fmt.Sprintf(format, args...)).CombinedOutput()
+	require.NoError(t, err, "%s", output)
+}
+
+// write creates a file unless it exists, since programs rewrite their configuration. It returns the path.
+func (h *host) write(name, text string) string {
+	path := filepath.Join(h.dir, name)
+	if _, err := os.Stat(path); err != nil {
+		require.NoError(h.t, os.WriteFile(path, []byte(text), 0o600))
+	}
+	return path
+}
+
+func (h *host) start(line string, more ...string) *exec.Cmd {
+	cmd := exec.Command("ip", slices.Concat([]string{"netns", "exec", h.name}, strings.Fields(line), more)...) //nolint:noctx // powerOff ends it
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = h.dir, &h.log, &h.log, time.Second
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	require.NoError(h.t, cmd.Start(), install)
+	return cmd
+}
+
+// stop sends a signal to processes that may have ended, and waits for their end.
+func stop(signal syscall.Signal, processes ...*exec.Cmd) {
+	for _, p := range processes {
+		_ = p.Process.Signal(signal)
+		_ = p.Wait() // it tells of the signal
+	}
+}
+
+// powerOff stops all processes before it kills any, so that none can report the end of another.
+func (h *host) powerOff() {
+	all := slices.DeleteFunc(append(slices.Clone(h.programs), h.agent), func(p *exec.Cmd) bool { return p == nil || p.ProcessState != nil })
+	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
+		for _, p := range all {
+			_ = syscall.Kill(-p.Process.Pid, signal) // it may have ended
+		}
+	}
+	stop(syscall.SIGKILL, all...)
+}
+
+// cutOff loses all packets between the host and the others, with no error for the senders.
+func (h *host) cutOff() { run(h.t, "ip link set %s-0 nomaster", h.name) }
+
+func (h *host) reconnect() { run(h.t, "ip link set %s-0 master net0", h.name) }

@@ -1,0 +1,136 @@
+//go:build interop && linux
+
+package roles_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/javabuild"
+)
+
+// A client of keepalived reaches a Redis at the virtual address, which tells on which host it runs.
+func TestKeepalived(t *testing.T) {
+	isolated(t, func() {
+		hosts := newHosts(t, 2)
+		for _, h := range hosts {
+			h.start("redis-server --protected-mode no")
+		}
+		play(t, hosts, system{
+			heading: "keepalived", subject: "edge/vip", hasSplitBrain: true,
+			start: func(h *host) []*exec.Cmd {
+				file := h.write("keepalived.conf", fmt.Sprintf(`
+track_file yield {
+  file %s
+}
+vrrp_instance vip {
+  interface eth0
+  virtual_router_id 1
+  nopreempt
+  virtual_ipaddress {
+    10.0.0.200/24
+  }
+  track_file {
+    yield weight 0
+  }
+}`, h.write("keepalived.yield", "0\n")))
+				run(t, "rm -f %s/*.pid", h.dir)
+				return []*exec.Cmd{h.start("keepalived --dont-fork --log-console --vrrp -f", file, "-p", h.dir+"/keepalived.pid", "-r", h.dir+"/vrrp.pid")}
+			},
+			serves: func(h *host) bool { return strings.HasSuffix(askRedis(t, "10.0.0.200", "config get dir"), h.dir) },
+		})
+	})
+}
+
+// mongoClient answers each line, which names a host, with whether it could write there.
+const mongoClient = `
+import sys, pymongo
+for line in sys.stdin:
+    ip, order = line.split()
+    try:
+        with pymongo.MongoClient(ip, directConnection=True, serverSelectionTimeoutMS=300, socketTimeoutMS=5000, retryWrites=False) as c:
+            if order == "initiate":
+                members = [{"_id": i, "host": f"10.0.0.{i}"} for i in (1, 2, 3)]
+                c.admin.command("replSetInitiate", {"_id": "rs", "members": members, "settings": {"electionTimeoutMillis": 4000}})
+            elif order == "write":
+                c.shop.orders.insert_one({})
+            else:
+                assert all(m["state"] in (1, 2) for m in c.admin.command("replSetGetStatus")["members"])
+        print(True, flush=True)
+    except Exception:
+        print(False, flush=True)
+`
+
+func TestMongoDB(t *testing.T) {
+	mongod := testenv.CondaEnvironment(t, "mongodb", "8.3.7") + "/bin/mongod"
+	isolated(t, func() {
+		client := exec.CommandContext(t.Context(), "/usr/bin/python3", "-c", mongoClient)
+		orders, err := client.StdinPipe()
+		require.NoError(t, err)
+		output, err := client.StdoutPipe()
+		require.NoError(t, err)
+		require.NoError(t, client.Start(), install)
+		answers := bufio.NewScanner(output)
+		succeeds := func(h *host, order string) bool {
+			_, err := fmt.Fprintln(orders, h.ip, order)
+			require.True(t, err == nil && answers.Scan(), install)
+			return answers.Text() == "True"
+		}
+		hosts := newHosts(t, 3)
+		play(t, hosts, system{
+			heading: "MongoDB", subject: "orders/mongodb",
+			start: func(h *host) []*exec.Cmd {
+				return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +
+					"--wiredTigerCacheSizeGB 0.25 --setParameter shutdownTimeoutMillisForSignaledShutdown=1000")}
+			},
+			initiate: func() bool { return succeeds(hosts[0], "initiate") },
+			serves:   func(h *host) bool { return succeeds(h, "write") },
+			isReady:  func(h *host) bool { return succeeds(h, "status") },
+		})
+	})
+}
+
+// A client of Spark asks the master's REST server about a driver, which only the working master answers.
+func TestSpark(t *testing.T) {
+	jars, err := javabuild.Classpath(t.Context(), "pom.xml", "spark-4")
+	require.NoError(t, err)
+	isolated(t, func() {
+		hosts := newHosts(t, 2)
+		zookeeper, err := testenv.StartZooKeeper(t.Context(), 1, "maxSessionTimeout=6000")
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, zookeeper.Stop()) })
+		proxy, err := testenv.StartTCPProxyOn(t.Context(), clientIP, zookeeper.Addr(0))
+		require.NoError(t, err)
+		play(t, hosts, system{
+			heading: "Spark", subject: "batch/spark",
+			start: func(h *host) []*exec.Cmd {
+				return []*exec.Cmd{h.start("env SPARK_LOCAL_IP=0.0.0.0 SPARK_LOCAL_HOSTNAME="+h.ip+" java -Xmx256m -XX:TieredStopAtLevel=1 -cp", jars,
+					"-Dspark.deploy.recoveryMode=ZOOKEEPER", "-Dspark.deploy.zookeeper.url="+proxy.Addr(), "-Dspark.master.rest.enabled=true",
+					"org.apache.spark.deploy.master.Master", "--host", h.ip)}
+			},
+			serves: func(h *host) bool {
+				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+				defer cancel()
+				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.ip+":6066/v1/submissions/status/driver-1", http.NoBody)
+				require.NoError(t, err)
+				response, err := http.DefaultClient.Do(request)
+				if err != nil {
+					return false
+				}
+				defer response.Body.Close()
+				text, err := io.ReadAll(response.Body)
+				return err == nil && response.StatusCode == http.StatusOK && !strings.Contains(string(text), "ALIVE state")
+			},
+		})
+	})
+}

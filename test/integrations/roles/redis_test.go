@@ -1,0 +1,43 @@
+//go:build servers && linux
+
+package roles_test
+
+import (
+	"context"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestRedis(t *testing.T) {
+	isolated(t, func() {
+		play(t, newHosts(t, 3), system{
+			heading: "Redis with Sentinel", subject: "cache/redis", hasSplitBrain: true,
+			start: func(h *host) []*exec.Cmd {
+				redis := "protected-mode no\nrepl-diskless-sync-delay 0\n"
+				if h.name != "host-1" {
+					redis += "replicaof 10.0.0.1 6379\n"
+				}
+				sentinel := "sentinel monitor cache 10.0.0.1 6379 2\nsentinel down-after-milliseconds cache 3000\nsentinel failover-timeout cache 5000\n"
+				return []*exec.Cmd{
+					h.start("redis-server", h.write("redis.conf", redis)), h.start("redis-server", h.write("sentinel.conf", sentinel), "--sentinel"),
+				}
+			},
+			serves: func(h *host) bool { return askRedis(t, h.ip, "set key value") == "OK" },
+			isReady: func(h *host) bool {
+				replication, sentinel := askRedis(t, h.ip, "info replication"), askRedis(t, h.ip, "-p 26379 sentinel replicas cache")
+				return (strings.Contains(replication, "connected_slaves:2") || strings.Contains(replication, "master_link_status:up")) &&
+					strings.Count(sentinel, "flags\nslave\n") == 2 && strings.Count(sentinel, "master-link-status\nok") == 2
+			},
+		})
+	})
+}
+
+// askRedis returns the answer to a command, or "" if there is none in time.
+func askRedis(t *testing.T, ip, command string) string {
+	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	defer cancel()
+	output, _ := exec.CommandContext(ctx, "redis-cli", strings.Fields("-h "+ip+" "+command)...).Output()
+	return strings.TrimSpace(string(output))
+}
