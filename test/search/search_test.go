@@ -55,8 +55,6 @@ func search(t *testing.T, s *setting, d depth) {
 	t.Helper()
 	if s.isWide {
 		d /= 2
-	} else if d > 3 && slices.Contains(s.route.large, s.name) {
-		d--
 	}
 	v, names := newVisited(), deviationNames(t.Context(), s)
 	played, merged, exceptions, tried := 0, 0, map[exception]int{}, map[string]bool{}

@@ -90,18 +90,14 @@ type route struct {
 	isManaged   bool
 	noRevisions bool
 	stories     []string // nil for all
-	large       []string // those stories that cost the most, and get one deviation less in a deep search
 }
 
 func routes() []route {
 	return []route{
 		{name: "report", client: lockReport},
-		{
-			name: "minimal-report", client: minimalLockReport, noRevisions: true,
-			stories: []string{"network", "crash", "everything"}, large: []string{"crash"},
-		},
-		{name: "events", client: goPackage, large: []string{"crash", "unhealthy", "outage"}},
-		{name: "managed", client: goPackage, isManaged: true, large: []string{"unhealthy", "outage"}},
+		{name: "minimal-report", client: minimalLockReport, noRevisions: true, stories: []string{"network", "crash", "everything"}},
+		{name: "events", client: goPackage},
+		{name: "managed", client: goPackage, isManaged: true},
 	}
 }
 
