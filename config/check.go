@@ -12,6 +12,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -41,6 +43,7 @@ func (e *Effective) check(s Sources) Problems {
 	c.archive()
 	c.cleanup()
 	c.policy("defaults.policy", &e.Defaults.Policy)
+	c.storable("defaults", &journal.Policy{Policy: e.Defaults.Policy})
 	c.groups()
 	return c.problems
 }
@@ -253,6 +256,14 @@ func (c *checker) policy(key string, p *policy.Policy) {
 	}
 }
 
+// storable checks that a policy fits into a record, or it would never take effect.
+func (c *checker) storable(key string, d *journal.Policy) {
+	const limit = journal.MaxSize - 4<<10 // the rest is for the envelope
+	if text, err := json.Marshal(d); err == nil && len(text) > limit {
+		c.fail(key, "its policy and targets take %d bytes, but a record has room for %d; use patterns in place of long lists", len(text), limit)
+	}
+}
+
 // shortestLease is the minimum lease in a managed group if the journal is on a
 // NATS cluster. A shorter one would rarely outlast the election of a new stream
 // leader. See also warnOnLease.
@@ -272,6 +283,7 @@ func (c *checker) groups() {
 		names[g.Name] = true
 
 		c.policy(key+".policy", &g.Policy)
+		c.storable(key, &journal.Policy{Policy: g.Policy, Targets: &g.Targets})
 		c.group(key, g)
 		for j := range g.Targets {
 			c.target(fmt.Sprintf("%s.targets[%d]", key, j), g.Name, &g.Targets[j], writers)

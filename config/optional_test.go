@@ -2,8 +2,10 @@ package config_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -57,5 +59,27 @@ func TestInvalidOptional(t *testing.T) {
 		_, err := loadOptional(t, value)
 		require.ErrorContains(t, err, want, value)
 		require.ErrorContains(t, err, "journald.yaml:4: groups[0].policy.optional", value)
+	}
+}
+
+func TestOptionalThatCanMatchNothing(t *testing.T) {
+	for value, isUseless := range map[string]bool{
+		`"preview-* nightly"`: true, `"^preview-.*$"`: true, `"preview-{a,b}"`: true, `["preview-*", "shard-[0-9]?", a/b]`: false, "true": false,
+	} {
+		e, err := loadOptional(t, value)
+		require.NoError(t, err)
+		require.Equal(t, isUseless, strings.Contains(fmt.Sprint(e.Warnings()), "can match no component"), value)
+	}
+}
+
+func TestPolicyThatIsTooLargeToStore(t *testing.T) {
+	_, err := loadOptional(t, "["+strings.Repeat("preview-12345,", 25_000)+"web]")
+	require.ErrorContains(t, err, "a record has room for")
+}
+
+func TestOptionalCoversAParent(t *testing.T) {
+	optional := policy.Optional("preview-*,web,team/*")
+	for component, want := range map[string]bool{"preview-7/web": true, "preview-7/a/b": true, "team/a/b": true, "web/a": false, "a/preview-7/b": false} {
+		require.Equal(t, want, optional.CoversParent(component), component)
 	}
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -112,7 +113,7 @@ func isFlinkTarget(t *journal.Target) bool { return t.Layout == "flink" && (t.Gu
 // no effect, or not the effect that their names suggest.
 func (e *Effective) Warnings() Problems {
 	problems := slices.Concat(e.warnOnErase("defaults.policy", &e.Defaults.Policy),
-		e.warnOnLease("defaults.policy", &e.Defaults.Policy))
+		e.warnOnLease("defaults.policy", &e.Defaults.Policy), e.warnOnOptional("defaults.policy", &e.Defaults.Policy))
 	if e.NATS.Cluster.Name != "" && e.NATS.Replicas < 3 {
 		problems = append(problems, e.problem("nats.replicas",
 			"is %d, so the loss of one member of the cluster can stop or lose the journal. Set it to 3", e.NATS.Replicas))
@@ -122,6 +123,7 @@ func (e *Effective) Warnings() Problems {
 		key := fmt.Sprintf("groups[%d]", i)
 		problems = append(problems, e.warnOnErase(key+".policy", &g.Policy)...)
 		problems = append(problems, e.warnOnLease(key+".policy", &g.Policy)...)
+		problems = append(problems, e.warnOnOptional(key+".policy", &g.Policy)...)
 
 		isHandoverSet := e.origins[key+".policy.handover"].Kind != ""
 		if isHandoverSet && g.Policy.Handover == policy.Lock && !canTakeLock(g) {
@@ -227,4 +229,22 @@ func (e *Effective) warnOnErase(key string, p *policy.Policy) Problems {
 
 func (e *Effective) problem(key, format string, args ...any) *Problem {
 	return &Problem{From: locate(e.origins, key), Key: key, Text: fmt.Sprintf(format, args...)}
+}
+
+// wildcards are the parts of a pattern that don't stand for themselves.
+var wildcards = regexp.MustCompile(`[*?]|\[[^]]*]`)
+
+// warnOnOptional returns a warning for the first pattern that no name of a component can match.
+func (e *Effective) warnOnOptional(key string, p *policy.Policy) Problems {
+	if key += ".optional"; e.origins[key].Kind == "" || p.Optional == "" {
+		return nil
+	}
+	for pattern := range strings.SplitSeq(string(p.Optional), ",") {
+		sample := strings.ReplaceAll(wildcards.ReplaceAllString(pattern, "a"), `\`, "")
+		if journal.CheckComponent(sample) != nil {
+			return Problems{e.problem(key, "the pattern %q can match no component, so those that it means will page; "+
+				`use only * and ? as wildcards, and a list for several patterns, as in ["preview-*", nightly]`, pattern)}
+		}
+	}
+	return nil
 }

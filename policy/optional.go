@@ -30,6 +30,19 @@ func (o Optional) Covers(component string) bool {
 	})
 }
 
+// CoversParent reports whether a pattern that ends in * matches the part of a component's name before
+// a slash, as preview-* does for preview-7/web. From version 10 of the rules on, such a component is optional too.
+func (o Optional) CoversParent(component string) bool {
+	return slices.ContainsFunc(o.patterns(), func(pattern string) bool {
+		for i := range len(component) {
+			if component[i] == '/' && strings.HasSuffix(pattern, "*") && Optional(pattern).Covers(component[:i]) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
 func (o Optional) patterns() []string {
 	if o == "" {
 		return nil

@@ -98,7 +98,7 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 		Phase:     c.Phase(),
 		Leader:    service.IntentInfo(c),
 		Alerts:    g.OpenAlerts(c, now, live),
-		Mute:      g.MuteAt(c, now),
+		Mute:      cmp.Or(ownMute(c, now), g.MuteAt(nil, now)),
 		Schedule:  c.Schedule(),
 
 		Availability: state.Availability, UnobservedSince: state.UnknownSince, UnobservedReason: state.UnknownReason,
@@ -138,6 +138,14 @@ func componentRow(g *view.Group, c *view.Component, now time.Time, live view.Liv
 	row.Targets = service.TargetStatesOf(g, c)
 	row.Detail, row.Unwanted = row.DisplayState(), row.Availability != view.Led && g.IsUnwanted(c, now, live)
 	return row
+}
+
+// ownMute returns the mute of the component itself, if that still lasts.
+func ownMute(c *view.Component, now time.Time) *view.Mute {
+	if h := c.Handover; h != nil && h.Mute != nil && h.Mute.Until.After(now) {
+		return h.Mute
+	}
+	return nil
 }
 
 // holderFault tells why the holder of c's term, which must be open, can't do its

@@ -158,7 +158,7 @@ func (s *Server) checkLog() readinessCheck {
 		detail: fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes),
 	}
 	switch refusesChanges, refusesReports := size.Refuses(); {
-	case refusesChanges:
+	case refusesChanges, s.service.HasRefusedChange():
 		c.ok, c.isOptional, c.isCritical = false, true, true
 		c.detail += ": full, it refuses changes of leadership; raise nats.maxBytes"
 	case refusesReports:

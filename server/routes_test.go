@@ -327,6 +327,19 @@ func TestReadinessOfNearlyFullJournal(t *testing.T) {
 	require.Contains(t, a.body, "ready, degraded\n")
 }
 
+func TestRefusedChangeOfLeaderIsCritical(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{Bytes: 97 << 10, MaxBytes: 100 << 10}, nil
+		}})
+		h.awaitSample()
+		require.Equal(t, http.StatusInsufficientStorage, h.post("["+strings.Repeat(grantS1+",", 20)+confirmS1+"]").status)
+		require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[-] log: ")
+		virtual.Advance(time.Minute)
+		require.Contains(t, h.do("GET", "/readyz?verbose", "", "").body, "[!] log: ")
+	})
+}
+
 func TestReadinessWithoutActingInstance(t *testing.T) {
 	t.Parallel()
 	h := start(t, options{full: true})

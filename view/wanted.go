@@ -35,7 +35,7 @@ func (g *Group) demand(c *Component, isAlive func(*Candidate) bool) demand {
 		return wanted
 	case c.IsJob(), c.isMutex(), n.IsFinished:
 		return idle
-	case g.Policy.Optional != "" && g.Policy.Optional.Covers(c.Name):
+	case g.Policy.Optional.Covers(c.Name), g.has(feature.NestedOptional) && g.Policy.Optional.CoversParent(c.Name):
 		return optional
 	case isWorkloadRead && workload.IsWanted:
 		return wanted

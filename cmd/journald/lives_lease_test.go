@@ -46,7 +46,7 @@ func (c *byLease) report(l *life) {
 	for _, p := range l.pods {
 		objects[p.name] = object{"metadata": object{
 			"name": p.name, "namespace": c.namespace, "labels": object{"pod-template-hash": "x"},
-			"ownerReferences": []object{{"kind": "ReplicaSet", "name": "pod-x"}},
+			"ownerReferences": []object{{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "pod-x"}},
 		}}
 	}
 
@@ -140,5 +140,6 @@ func (c *leaseServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		send(objects[name])
 	default:
 		w.WriteHeader(http.StatusNotFound)
+		send(object{"apiVersion": "v1", "kind": "Status", "status": "Failure", "reason": "NotFound", "code": 404, "details": object{"name": name}})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -122,6 +123,19 @@ func TestOptionalWaitsForTheFinish(t *testing.T) {
 
 		r.play("root finish-upgrade; wait 1s")
 		r.journald.Projector.Read(func(v *view.View) { require.True(t, v.Group("shop").Policy.Optional.Covers("preview-1")) })
+	})
+}
+
+func TestOptionalCoversNestedNamesFromTheFinishOn(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.config.Settings.Defaults.Policy.Optional = "preview-*"
+		const stops = "a leads shop/%s 1; a publish revoke shop/%[1]s session=1 reason=shutdown; wait 1m"
+		r.startAfter(9)
+		r.play(stops, "preview-6/web")
+		require.Equal(t, []string{"NoLeader"}, r.alerts("shop", "preview-6/web"))
+		r.play("root finish-upgrade; "+stops+"; root verify", "preview-7/web")
+		require.Empty(t, slices.Concat(r.alerts("shop", "preview-6/web"), r.alerts("shop", "preview-7/web")))
 	})
 }
 

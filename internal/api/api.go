@@ -183,7 +183,7 @@ type ComponentRow struct {
 	ForcedTransfer bool          `json:"forced,omitzero"`
 	Targets        []TargetState `json:"targets,omitempty"`
 	Alerts         []view.Alert  `json:"alerts,omitempty"`
-	Mute           *view.Mute    `json:"mute,omitzero"` // its own or its group's, whichever lasts longer
+	Mute           *view.Mute    `json:"mute,omitzero"` // its own, or else its group's
 }
 
 // Intent is the leader info that the targets must show.

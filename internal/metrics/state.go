@@ -103,7 +103,7 @@ func electionMetrics() []stateMetric {
 			collectEpochs, "group", "component"),
 		{
 			desc: newDesc("leaderless_seconds_total",
-				"Time without a leader although a candidate was available.", "group", "component"),
+				"Time without a leader although one was wanted.", "group", "component"),
 			kind:    prometheus.CounterValue,
 			collect: collectLeaderless,
 		},

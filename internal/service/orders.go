@@ -76,6 +76,9 @@ func (s *Service) dryRun(ctx context.Context, e *journal.Event) (*api.DryRun, er
 		preview.Decisions = append(preview.Decisions,
 			decisionsOf(&result.Decided[i], result.Prospects)...)
 	}
+	if kind := e.Data.Kind(); kind == "mute" || kind == "unmute" { // they affect no election
+		preview.PossibleLeaders = []view.Outcome{}
+	}
 	s.refuseMistakesAndAdvise(e, preview)
 	if why := s.withdrawalRefusal(e, nil); why != "" && preview.Verdict != view.Invalid {
 		preview.Verdict, preview.Reason, preview.Decisions = view.Invalid, why, []api.Decision{}

@@ -77,6 +77,7 @@ type journalSizeSampler struct {
 	sampledAt        time.Time // time of the last successful read
 	err              error     // error of the last read
 	bytesSinceSample uint64    // estimated bytes admitted since sampledAt
+	refusedChangeAt  time.Time // when a change of leader last found no room
 }
 
 func newSizeSampler(read func(context.Context) (JournalSize, error), clock *viewAgeTracker) *journalSizeSampler {
@@ -157,7 +158,24 @@ func (s *journalSizeSampler) admit(ctx context.Context, batch *Batch) error {
 		s.sample(ctx)
 		err = s.tryAdmit(batch)
 	}
+	if err != nil && slices.ContainsFunc(batch.Events, changesLeader) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.refusedChangeAt = time.Now()
+	}
 	return err
+}
+
+func changesLeader(e journal.Event) bool {
+	return slices.Contains([]string{"grant", "confirm", "release", "revoke"}, e.Data.Kind())
+}
+
+// HasRefusedChange reports whether a change of leader has found no room within the last minute. The size alone
+// does not tell that, since a batch with hundreds of locks is refused long before a single event.
+func (s *Service) HasRefusedChange() bool {
+	s.sizeSampler.mu.Lock()
+	defer s.sizeSampler.mu.Unlock()
+	return time.Since(s.sizeSampler.refusedChangeAt) < time.Minute
 }
 
 // hasUnsampledBytes reports whether events were admitted since the last sample.

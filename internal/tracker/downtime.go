@@ -109,10 +109,10 @@ func (r *Reader) presentDelays() []Delay {
 	isStarting := c.Term != nil && !r.Open().Term(r.Find).Ending.IsOver
 	switch {
 	case g.Policy.Election != policy.Managed || c.Epoch == 0 || isStarting:
-	case g.Paused:
-		return []Delay{{Name: Paused, Record: g.PausedBy}}
 	case !g.HasStandby(c, r.Live):
 		return []Delay{{Name: NoStandby}}
+	case g.Paused:
+		return []Delay{{Name: Paused, Record: g.PausedBy}}
 	}
 	return nil
 }

@@ -72,6 +72,18 @@ func TestLastCandidateWarnsOfThePage(t *testing.T) {
 	}
 }
 
+func TestFullJournalIsNamed(t *testing.T) {
+	t.Parallel()
+	u := userOf(t, serve(t, "nats: {maxBytes: 4MiB}"))
+	for filler := 60_000; filler > 10; {
+		if code, _ := u.try("publish join noise candidate=n incarnation=1 components=x address=" + strings.Repeat("x", filler)); code != 0 {
+			filler /= 2
+		}
+	}
+	u.start("run shop/web -- true").says("the journal is full")
+	require.Contains(t, u.run(4, "run cron/backup --wait 2s -- true"), "the command was not run: the journal is full")
+}
+
 // Before the first term of a group, only a join shows that rule ManagedOnRequest does not apply.
 func TestOtherElectionsAreLeftAlone(t *testing.T) {
 	t.Parallel()

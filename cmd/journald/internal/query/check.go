@@ -192,8 +192,11 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 
 func concernOf(f *findings.Finding) concern {
 	c := concern{State: f.Severity, Name: f.Name, About: f.About(), Says: f.Says, code: CheckWarning}
-	if f.Severity == api.Critical {
+	switch {
+	case f.Severity == api.Critical:
 		c.code = CheckCritical
+	case f.Name == findings.MuteName:
+		c.State, c.code = stateName(CheckOK), CheckOK
 	}
 	return c
 }

@@ -136,7 +136,7 @@ func describe(out io.Writer, c *api.Component, now time.Time) error {
 	}
 
 	if c.Mute != nil {
-		line("Alerts", "%s", api.DescribeMute(c.Mute))
+		line("Maintenance", "%s", api.DescribeMute(c.Mute))
 	}
 	for _, a := range c.GroupAlerts {
 		line("Alert of the group", "%s for %s: %s", api.AlertLabel(a), cli.FormatAge(a.Since, now), a.Reason)

@@ -35,13 +35,11 @@ func isLock(r leaderRow) bool {
 func narrowLeaders(l *cli.Listing) {
 	const readableHolder, shortestHolder = 24, 12
 	component, holder := columnIndex(l, "COMPONENT"), columnIndex(l, "HOLDER")
-	availability := columnIndex(l, "AVAILABILITY")
-	areAllLed := !slices.ContainsFunc(l.Rows, func(r cli.Row) bool { return r.Cells[availability] != "led" })
 	room := func(column int) int { return LeadersWidth - tableWidth(l) + columnWidth(l, column) }
 	for _, shorten := range []func(){
+		func() { l.Columns[columnIndex(l, "AVAILABILITY")].Wide = true }, // the last column, so the others keep their places
 		func() { l.Columns[columnIndex(l, "ADDRESS")].Wide = true },
 		func() { shortenCells(l, holder, 0, words.ShortID) },
-		func() { l.Columns[availability].Wide = areAllLed },
 		func() { l.Columns[columnIndex(l, "EPOCH")].Wide = true },
 		func() { elideCells(l, holder, max(room(holder), readableHolder)) },
 		func() { shortenNames(l, component, room(component), groupAndLastPart) },

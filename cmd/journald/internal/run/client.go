@@ -48,6 +48,9 @@ func (c *runClient) Append(ctx context.Context, events ...journal.Event) ([]clie
 		c.run.amend(events[i].Data)
 	}
 	acks, err := c.appendWitnessed(ctx, events)
+	if err == nil || errors.Is(err, journal.ErrFull) {
+		c.run.turn.update(func(t *turn) { t.fullJournal = err })
+	}
 	if join, i := findEvent[*journal.Join](events); join != nil && err == nil && acks[i].Verdict == view.Applied {
 		c.markJoined()
 	}

@@ -23,11 +23,12 @@ import (
 // turn is the wait of a job for its run. Giving up and starting exclude each other, since
 // the other hosts skip the job once a term is confirmed.
 type turn struct {
-	mu         sync.Mutex
-	isStarting bool
-	lease      time.Duration // 0 until the lock's server has answered
-	holder     string        // that runs the job now
-	otherJob   string        // the component for which another process uses this name
+	mu          sync.Mutex
+	isStarting  bool
+	lease       time.Duration // 0 until the lock's server has answered
+	holder      string        // that runs the job now
+	otherJob    string        // the component for which another process uses this name
+	fullJournal error         // with which the last events were refused, or nil
 
 	hasConfirmed, hasStarted bool
 	hasLeft                  bool              // after it had given up
@@ -171,13 +172,16 @@ func (o *runCommand) limitWait(ctx context.Context) {
 	for began := time.Now(); sleep.For(ctx, 100*time.Millisecond); {
 		var holder, otherJob string
 		var lease time.Duration
-		o.turn.update(func(t *turn) { holder, lease, otherJob = t.holder, t.lease, t.otherJob })
+		var full error
+		o.turn.update(func(t *turn) { holder, lease, otherJob, full = t.holder, t.lease, t.otherJob, t.fullJournal })
 		limit := o.wait
 		if limit == 0 {
 			limit = o.Timeout + lease
 		}
 		switch {
 		case time.Since(began) < limit:
+		case full != nil && holder == "":
+			o.giveUp(cli.UnreachableError(fmt.Errorf(notRun+"the journal is full: %w", full)))
 		case lease == 0:
 			o.giveUp(cli.UnreachableError(fmt.Errorf(notRun+"the lock's server has not answered within %s", limit)))
 		case holder != "":
