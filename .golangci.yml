@@ -115,7 +115,7 @@ linters:
             - {pkg: github.com/leadership-journal/journald/adapters, desc: real backends come through scenario.Backend}
             - {pkg: github.com/leadership-journal/journald/server, desc: scenarios have no server}
         production:
-          files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**", "!**/journaldtest/**"]
+          files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**", "!**/journaldtest/**", "!**/realdemo/**"]
           deny:
             - {pkg: github.com/leadership-journal/journald/internal/testenv, desc: allowed only in tests}
             - {pkg: testing, desc: allowed only in tests}

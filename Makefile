@@ -42,6 +42,13 @@ run: build ### start journald with its own NATS server; the journal is in DATA (
 	@echo 'Web page: http://127.0.0.1:8086. Journal: $(DATA). Program: bin/journald. Press Ctrl-C to stop.' >&2
 	@trap : INT; bin/journald serve --data '$(DATA)' || test $$? -eq 130 # after Ctrl-C
 
+# The commands that KEEP prints need the program.
+.PHONY: demo
+demo: $(if $(KEEP),build) ### play the main job on a real kube-apiserver and ZooKeeper, without root; KEEP=1 keeps them running
+	@echo 'Building the demo, which takes a few minutes the first time.' >&2
+	@go build -buildvcs=false -tags servers -ldflags=-s -o bin/realdemo ./cmd/journald/internal/demo/realdemo
+	@trap : INT; bin/realdemo $(if $(KEEP),-keep)
+
 # cmd/journald/internal/job/ignored.go has the reason for the tag and for -checklinkname.
 .PHONY: build
 build: ### build bin/journald

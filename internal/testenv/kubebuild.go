@@ -82,7 +82,7 @@ func goBuild(ctx context.Context, temp, out string, progress io.Writer) error {
 		{name: "kube-apiserver", pkg: "k8s.io/kubernetes/cmd/kube-apiserver"},
 	}
 	for _, program := range programs {
-		fmt.Fprintf(progress, "building %s (once; minutes)\n", program.name)
+		fmt.Fprintf(progress, "Building %s from source, once. That takes minutes.\n", program.name)
 		var output bytes.Buffer
 		cmd := exec.CommandContext(ctx, "go", "build", "-mod=readonly", "-trimpath", "-buildvcs=false",
 			"-ldflags", ldflags(), "-o", filepath.Join(out, program.name), program.pkg)

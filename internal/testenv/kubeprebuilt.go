@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -36,7 +37,10 @@ func fromCondaForge() toolSource {
 		key:     platformKey(PrebuiltKubernetesVersion, PrebuiltEtcdVersion, hex.EncodeToString(sum[:])[:12]),
 		version: PrebuiltKubernetesVersion,
 		install: func(ctx context.Context, temp, out string, progress io.Writer) error {
-			fmt.Fprintln(progress, "installing kube-apiserver and etcd from conda-forge (once; 90 MB)")
+			if _, err := exec.LookPath("micromamba"); err != nil {
+				return errors.New("micromamba is not installed")
+			}
+			fmt.Fprintln(progress, "Installing kube-apiserver and etcd from conda-forge, once (90 MB).")
 			return condaInstall(ctx, temp, out, condaPackages(), "kube-apiserver", "etcd")
 		},
 	}

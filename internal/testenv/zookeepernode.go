@@ -23,6 +23,7 @@ const (
 	// except for a logger.
 	zooKeeperJar            = "/usr/share/java/zookeeper.jar"
 	zooKeeperLoggerJar      = "/usr/share/java/slf4j-simple.jar"
+	zooKeeperClasspath      = zooKeeperJar + string(os.PathListSeparator) + zooKeeperLoggerJar
 	zooKeeperMain           = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 	zooKeeperStopTimeout    = 20 * time.Second
 	zooKeeperRequestTimeout = time.Second
@@ -65,15 +66,21 @@ type zooKeeperNode struct {
 	dir  string
 }
 
-// zooKeeperProgram returns the java program and its first options, after
-// checking that ZooKeeper is installed.
-func zooKeeperProgram(ctx context.Context) ([]string, error) {
-	java, err := exec.LookPath("java")
+// InstalledZooKeeper returns the class path of Debian's package, and an error if its files are missing.
+func InstalledZooKeeper() (classpath string, err error) {
 	for _, jar := range []string{zooKeeperJar, zooKeeperLoggerJar} {
 		_, statErr := os.Stat(jar)
 		err = errors.Join(err, statErr)
 	}
-	if err != nil {
+	return zooKeeperClasspath, err
+}
+
+// zooKeeperProgram returns the java program and its first options, after
+// checking that ZooKeeper is installed.
+func zooKeeperProgram(ctx context.Context) ([]string, error) {
+	java, err := exec.LookPath("java")
+	_, notInstalled := InstalledZooKeeper()
+	if err = errors.Join(err, notInstalled); err != nil {
 		return nil, fmt.Errorf("finding ZooKeeper (install it with `%s`): %w", zooKeeperInstall, err)
 	}
 	classes, err := zooKeeperClasses(ctx, java)
@@ -103,7 +110,7 @@ func (n *zooKeeperNode) start(r *child.Reaper, java []string) (err error) {
 	options := []string{
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-		"-cp", zooKeeperJar + string(os.PathListSeparator) + zooKeeperLoggerJar,
+		"-cp", zooKeeperClasspath,
 	}
 	args := slices.Concat(options, java[1:], []string{zooKeeperMain, filepath.Join(n.dir, "zoo.cfg")}) // the last -cp counts
 	n.Process, err = r.Start(n.Name, &n.Output, java[0], args...)

@@ -101,7 +101,7 @@ type zooKeeper struct {
 }
 
 func newZooKeeper(t *testing.T) *zooKeeper {
-	classpath, err := javabuild.Classpath(t.Context(), "testdata/pom.xml", "")
+	classpath, err := javabuild.ZooKeeper(t.Context())
 	require.NoError(t, err)
 	ports, err := testenv.FreePorts(1)
 	require.NoError(t, err)

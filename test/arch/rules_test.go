@@ -88,7 +88,7 @@ func unwired(m *module) (faults []string) {
 				faults = append(faults, fmt.Sprintf("%s imports %s: nobody imports cmd", dir, to))
 			case hasCommands(to) && dir != "cmd/journald":
 				faults = append(faults, fmt.Sprintf("%s imports %s: what commands share belongs in cli", dir, to))
-			case under(to, "internal/testenv") && !under(dir, "internal/testenv"):
+			case under(to, "internal/testenv") && !under(dir, "internal/testenv") && dir != "cmd/journald/internal/demo/realdemo":
 				faults = append(faults, fmt.Sprintf("%s imports %s, which is for tests", dir, to))
 			}
 		}

@@ -13,6 +13,15 @@ import (
 // is removed at the end of the test.
 func Kubeconfig(tb testing.TB, config *rest.Config) string {
 	tb.Helper()
+	file := filepath.Join(tb.TempDir(), "kubeconfig")
+	if err := WriteKubeconfig(file, config); err != nil {
+		tb.Fatalf("writing a kubeconfig: %v", err)
+	}
+	return file
+}
+
+// WriteKubeconfig writes config as a kubeconfig file.
+func WriteKubeconfig(file string, config *rest.Config) error {
 	const name = "test"
 	out := clientcmdapi.NewConfig()
 	out.Clusters[name] = &clientcmdapi.Cluster{
@@ -28,10 +37,5 @@ func Kubeconfig(tb testing.TB, config *rest.Config) string {
 	}
 	out.Contexts[name] = &clientcmdapi.Context{Cluster: name, AuthInfo: name}
 	out.CurrentContext = name
-
-	file := filepath.Join(tb.TempDir(), "kubeconfig")
-	if err := clientcmd.WriteToFile(*out, file); err != nil {
-		tb.Fatalf("writing a kubeconfig: %v", err)
-	}
-	return file
+	return clientcmd.WriteToFile(*out, file)
 }

@@ -18,8 +18,8 @@ func TestWalkthrough(t *testing.T) {
 
 // Without the newer term the late one wins, and the demo must not claim otherwise.
 func TestWalkthroughChecksItsTarget(t *testing.T) {
-	w, err := startWalkthrough(t.Context(), t.Output())
+	w, err := StartStory(t.Context(), t.Output(), inMemory())
 	require.NoError(t, err)
-	defer func() { require.NoError(t, w.journal.close()) }()
+	defer func() { require.NoError(t, w.Close()) }()
 	require.ErrorIs(t, w.publishLate(t.Context()), ErrOutcome)
 }

@@ -1,9 +1,9 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The class path of a ZooKeeper server that checks more rights than Debian's. -->
+<!-- The class path of a ZooKeeper server and its command line. It checks more rights than Debian's. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.leadership-journal</groupId>
-  <artifactId>conformance</artifactId>
+  <artifactId>zookeeper</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
 
@@ -33,6 +33,11 @@
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>
       <version>1.1.10.5</version>
+    </dependency>
+    <dependency>
+      <groupId>commons-cli</groupId>
+      <artifactId>commons-cli</artifactId>
+      <version>1.5.0</version>
     </dependency>
   </dependencies>
 
