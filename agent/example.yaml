@@ -3,7 +3,7 @@
 # `journald agent --check --config FILE` lists all problems.
 
 # URLs of journalds, http:// or https://, or of the journal's NATS servers, nats:// or tls://. Several
-# are separated by commas and tried in turn.
+# are separated by commas and tried in turn. --server and JOURNALD_SERVER override this key.
 # server: http://127.0.0.1:8086
 # tokenFile: ""                 # file with a token for journald; default: the token that a pod has for it
 # credentials: ""               # .creds file of a NATS user

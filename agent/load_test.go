@@ -211,7 +211,7 @@ checks:
 		}
 		reasons := errors.Join(errs...).Error()
 		require.NotContains(t, reasons, "secret")
-		require.Contains(t, reasons, "/?token=***")
+		require.NotContains(t, reasons, "?token", "only the host is named")
 		require.Contains(t, reasons, "exit status 1")
 		require.Equal(t, !omit, strings.Contains(reasons, "db down"), reasons)
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/httpprobe"
 	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/program"
-	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -103,9 +102,9 @@ func askServer(client *httpprobe.Client, s *Settings) func(context.Context) role
 		case response.Has(s.Status) && strings.Contains(response.Body, s.Contains):
 			return roleAnswer{role: roleLeader, text: response.Body}
 		case response.Has(s.Status) && response.IsCut:
-			return roleAnswer{role: roleUnknown, err: fmt.Errorf("the answer of %s is too long to be searched", redact.Secrets(s.URL))}
+			return roleAnswer{role: roleUnknown, err: fmt.Errorf("the answer of %s is too long to be searched", response.Host)}
 		case slices.Contains(failures, response.Code):
-			return roleAnswer{role: roleUnknown, err: fmt.Errorf("%s answers %s", redact.Secrets(s.URL), response.Status)}
+			return roleAnswer{role: roleUnknown, err: fmt.Errorf("%s answers %s", response.Host, response.Status)}
 		}
 		return roleAnswer{role: roleStandby}
 	}

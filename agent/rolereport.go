@@ -160,14 +160,14 @@ func (r *roleReporter) prepareReport(a *roleAnswer) bool {
 		}
 		report.Lock, report.Reason = a.lock, ""
 	case report.Session != "":
-		if report.Session, report.Lock = "", nil; a.role == roleStandby {
-			report.Reason = "released"
+		if report.Session, report.Lock, report.Reason = "", nil, "released"; a.role == roleDown {
+			report.Reason = "lost: its program has stopped"
 		}
 	}
 
 	report.Unhealthy = r.checks.fault(a.role == roleLeader)
 	if a.err != nil {
-		report.Unhealthy = "its program does not answer: " + errtext.Reason(a.err)
+		report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
 	}
 	return true
 }

@@ -72,6 +72,12 @@ func TestOptionalThatCanMatchNothing(t *testing.T) {
 	}
 }
 
+func TestOptionalWithItsGroup(t *testing.T) {
+	e, err := loadOptional(t, "g/preview-*")
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(e.Warnings()), `did you mean "preview-*"?`)
+}
+
 func TestPolicyThatIsTooLargeToStore(t *testing.T) {
 	_, err := loadOptional(t, "["+strings.Repeat("preview-12345,", 25_000)+"web]")
 	require.ErrorContains(t, err, "a record has room for")

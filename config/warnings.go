@@ -113,7 +113,7 @@ func isFlinkTarget(t *journal.Target) bool { return t.Layout == "flink" && (t.Gu
 // no effect, or not the effect that their names suggest.
 func (e *Effective) Warnings() Problems {
 	problems := slices.Concat(e.warnOnErase("defaults.policy", &e.Defaults.Policy),
-		e.warnOnLease("defaults.policy", &e.Defaults.Policy), e.warnOnOptional("defaults.policy", &e.Defaults.Policy))
+		e.warnOnLease("defaults.policy", &e.Defaults.Policy), e.warnOnOptional("defaults.policy", "", &e.Defaults.Policy))
 	if e.NATS.Cluster.Name != "" && e.NATS.Replicas < 3 {
 		problems = append(problems, e.problem("nats.replicas",
 			"is %d, so the loss of one member of the cluster can stop or lose the journal. Set it to 3", e.NATS.Replicas))
@@ -123,7 +123,7 @@ func (e *Effective) Warnings() Problems {
 		key := fmt.Sprintf("groups[%d]", i)
 		problems = append(problems, e.warnOnErase(key+".policy", &g.Policy)...)
 		problems = append(problems, e.warnOnLease(key+".policy", &g.Policy)...)
-		problems = append(problems, e.warnOnOptional(key+".policy", &g.Policy)...)
+		problems = append(problems, e.warnOnOptional(key+".policy", g.Name, &g.Policy)...)
 
 		isHandoverSet := e.origins[key+".policy.handover"].Kind != ""
 		if isHandoverSet && g.Policy.Handover == policy.Lock && !canTakeLock(g) {
@@ -235,7 +235,7 @@ func (e *Effective) problem(key, format string, args ...any) *Problem {
 var wildcards = regexp.MustCompile(`[*?]|\[[^]]*]`)
 
 // warnOnOptional returns a warning for the first pattern that no name of a component can match.
-func (e *Effective) warnOnOptional(key string, p *policy.Policy) Problems {
+func (e *Effective) warnOnOptional(key, group string, p *policy.Policy) Problems {
 	if key += ".optional"; e.origins[key].Kind == "" || p.Optional == "" {
 		return nil
 	}
@@ -243,7 +243,10 @@ func (e *Effective) warnOnOptional(key string, p *policy.Policy) Problems {
 		sample := strings.ReplaceAll(wildcards.ReplaceAllString(pattern, "a"), `\`, "")
 		if journal.CheckComponent(sample) != nil {
 			return Problems{e.problem(key, "the pattern %q can match no component, so those that it means will page; "+
-				`use only * and ? as wildcards, and a list for several patterns, as in ["preview-*", nightly]`, pattern)}
+				`a name has no spaces or braces, and several patterns need a list, as in ["preview-*", nightly]`, pattern)}
+		}
+		if rest, hasGroup := strings.CutPrefix(pattern, group+"/"); hasGroup {
+			return Problems{e.problem(key, "the pattern %q is compared with a component's name without its group; did you mean %q?", pattern, rest)}
 		}
 	}
 	return nil

@@ -59,16 +59,15 @@ func (h HTTP) validate() error {
 
 // check sends a request, and compares the response with the settings.
 func (h HTTP) check(ctx context.Context, client *httpprobe.Client) error {
-	redactedURL := redact.Secrets(h.URL)
 	switch response, err := client.Ask(ctx, h.Method, h.URL); {
 	case err != nil:
 		return err
 	case response.Has(h.Status):
-		return errorUnless(strings.Contains(response.Body, h.Contains), "the answer of %s does not contain %q", redactedURL, h.Contains)
+		return errorUnless(strings.Contains(response.Body, h.Contains), "the answer of %s does not contain %q", response.Host, h.Contains)
 	case h.OmitBody:
-		return fmt.Errorf("%s answers %s", redactedURL, response.Status)
+		return fmt.Errorf("%s answers %s", response.Host, response.Status)
 	default:
-		return fmt.Errorf("%s answers %s: %s", redactedURL, response.Status, firstLine(response.Body))
+		return fmt.Errorf("%s answers %s: %s", response.Host, response.Status, firstLine(response.Body))
 	}
 }
 

@@ -42,7 +42,7 @@ func TestHTTP(t *testing.T) {
 		{health.HTTP{URL: "/ok", Contains: "is bad"}, `does not contain "is bad"`},
 		{health.HTTP{URL: "/ok", Status: 204}, "answers 200 OK: all is well"},
 		{health.HTTP{URL: "/head", Method: "HEAD"}, ""},
-		{health.HTTP{URL: "/bad"}, "/bad answers 503 Service Unavailable: no disk"},
+		{health.HTTP{URL: "/bad"}, " answers 503 Service Unavailable: no disk"},
 		{health.HTTP{URL: "/bad", Status: 503}, ""},
 		{health.HTTP{URL: "/moved"}, "answers 307 Temporary Redirect"},
 		{health.HTTP{URL: "/moved", Status: 307}, ""},
@@ -125,7 +125,7 @@ func newShellProbe(t *testing.T, script string) health.Probe {
 func TestExec(t *testing.T) {
 	require.NoError(t, newShellProbe(t, `test "$1" = "an argument" && test $NAME = value && touch here`)(t.Context()))
 	require.EqualError(t, newShellProbe(t, "exit 3")(t.Context()), "/bin/sh: exit status 3: it printed nothing")
-	require.EqualError(t, newShellProbe(t, "echo on the way; echo no disk >&2; exit 3")(t.Context()), "/bin/sh: exit status 3: on the way\nno disk\n")
+	require.EqualError(t, newShellProbe(t, "echo on the way; echo no disk >&2; exit 3")(t.Context()), "echo ...: exit status 3: on the way\nno disk\n")
 	err := newShellProbe(t, "yes | head -c 1000000; echo the end; exit 1")(t.Context())
 	require.Less(t, len(err.Error()), 300)
 	require.True(t, strings.HasSuffix(err.Error(), "y\nthe end\n"), err)

@@ -101,8 +101,7 @@ func (k *contest) decide() ruling {
 	}
 
 	if order == olderClaim {
-		why := fmt.Sprintf("lock revision %d is lower than one seen before, so somebody was granted it since; "+
-			"if the revisions began anew, %s must go on reporting", n.Lock.Revision, n.Candidate)
+		why := fmt.Sprintf("lock revision %d is below %d", n.Lock.Revision, k.component.knownLock(&n.Lock).Revision)
 		return ruling{refusal: why, isGuess: n.Insists != 0 && n.Insists < n.Heard, persistsSince: n.Insists}
 	}
 	why := fmt.Sprintf("it is dated %s, before the last report of session %s; if %s still leads, it must report again",

@@ -299,7 +299,7 @@ func (f *recordApplier) applyConfirmOfOtherSession(d *journal.Confirm) judgement
 		return f.result(UnknownSession, "the session was never granted; the confirmation takes effect if its grant arrives")
 	}
 	if s == nil || !s.hadTerm() {
-		return f.result(UnknownSession, "the session was never granted")
+		return f.unknownSession(d.Session)
 	}
 	newer := f.view.attempts.record(&s.Attempts, s.Candidate, d)
 	if newer && d.Candidate == s.Candidate {
@@ -408,6 +408,13 @@ func (f *recordApplier) requireOpenSession(session string) judgement {
 	}
 	if s := f.component.endedSession(session); s != nil && s.hadTerm() {
 		return f.result(Stale, "the session has ended")
+	}
+	return f.unknownSession(session)
+}
+
+func (f *recordApplier) unknownSession(session string) judgement {
+	if claim := f.component.Evidence.claimOf(session); claim != nil && !claim.HadTerm {
+		return f.result(UnknownSession, "its grant was rejected as stale")
 	}
 	return f.result(UnknownSession, "the session was never granted")
 }

@@ -250,7 +250,7 @@ func TestExitCodes(t *testing.T) {
 		"unknown group":       {[]string{"get", "leaders", "none"}, 1, "journald get groups"},
 		"similar":             {[]string{"describe", "dmeo/web"}, 1, "`journald get groups` lists all; did you mean \"demo\"?"},
 		"at another time":     {[]string{"describe", "demo/wbe", "--at", "seq:2"}, 1, "as of seq:2: "},
-		"unknown":             {[]string{"describe", "demo/none"}, 1, "no component of this name; `journald get leaders demo` lists those it has"},
+		"unknown":             {[]string{"describe", "demo/none"}, 1, "component demo/none not found; `journald get leaders demo` lists"},
 		"nobody's group":      {[]string{"why", "none/web"}, 1, "`journald get groups` lists all"},
 		"no time":             {[]string{"get", "leaders", "--at", "soon"}, 2, `"soon" is not a time; write yesterday, 02:00`},
 		"no kind of event":    {[]string{"get", "events", "--kind", "grnt"}, 2, `--kind "grnt" is not a kind`},

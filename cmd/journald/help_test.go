@@ -33,10 +33,23 @@ func TestHelp(t *testing.T) {
 		for line := range strings.Lines(help.out) {
 			require.LessOrEqual(t, utf8.RuneCountInString(strings.TrimRight(line, "\n")), cli.HelpWidth, "journald %s --help: %s", words, line)
 		}
+		require.Equal(t, !c.HasParent(), strings.Contains(help.out, "--key-file string"), "only the root lists the global flags: %s", words)
 		if c.HasParent() && c.Runnable() && strings.Contains(c.Use, " ") {
 			require.NotEmpty(t, c.Example, words)
 		}
 	})
+}
+
+func TestHelpBeginsWithTheFirstDay(t *testing.T) {
+	start, _, _ := strings.Cut(call(t.Context(), "", nil, "help").out, "Usage:")
+	root := newRoot(&cli.Process{}, new(bool))
+	var names []string
+	for _, line := range regexp.MustCompile(`(?m)^  journald (\w+)`).FindAllStringSubmatch(start, -1) {
+		c, _, err := root.Find(line[1:])
+		require.NoError(t, err)
+		names = append(names, c.Name())
+	}
+	require.Equal(t, []string{"demo", "serve", "get", "why", "check", "replay"}, names)
 }
 
 // The error for a missing argument names it, with an example.
@@ -72,10 +85,7 @@ func TestExamplesInHelp(t *testing.T) {
 			code int
 			says string
 		}{
-			"is anything wrong?":           {cli.ExitOK, `^OK - `},
-			"who leads?":                   {cli.ExitOK, `demo/web granted web-2`},
 			"who led then?":                {cli.ExitOK, `demo/web confirmed web-1`},
-			"why?":                         {cli.ExitOK, `^web-2 was elected at .* web-1 lost its lease at `},
 			"was there always a leader?":   {cli.ExitOK, `demo/web: no leader for \S+ in total, in 1 gap`},
 			"is this record unchanged?":    {cli.ExitOK, `^Record 3 is unchanged`},
 			"is the journal unchanged?":    {cli.ExitOK, ``},

@@ -56,21 +56,22 @@ func newRoot(p *cli.Process, parsed *bool) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "journald",
 		Short: "Record and publish the leaders of a distributed system",
-		Long: "journald records who leads each component of a distributed system, and shows the\n" +
-			"leaders in Kubernetes, ZooKeeper and NATS. A service with a lock of its own\n" +
-			"reports it to POST /v1/groups/GROUP/components/COMPONENT/lock.",
-		Example: "  journald serve\n" +
-			"  journald run demo/web -- ./server               run it on one host at a time\n" +
-			"  journald demo flink\n\n" +
-			"  journald check                                  is anything wrong?\n" +
-			"  journald get leaders demo/web                   who leads?\n" +
+		Long: "journald records who leads each component of a distributed system, and publishes\n" +
+			"the leaders in Kubernetes, ZooKeeper and NATS. Begin with these commands:\n\n" +
+			"  journald demo             See what it does, in a second\n" +
+			"  journald serve            Start it, with a web page at http://127.0.0.1:8086\n" +
+			"  journald get leaders      List who leads\n" +
+			"  journald why demo/web     Explain a leader, or why there is none\n" +
+			"  journald check            Find out whether anything is wrong\n" +
+			"  journald replay           List what has happened\n\n" +
+			"A service with a lock of its own reports it to\n" +
+			"POST /v1/groups/GROUP/components/COMPONENT/lock.",
+		Example: "  journald run demo/web -- ./server               run it on one host at a time\n" +
 			"  journald get leaders --at 2026-08-01T03:12:00Z  who led then?\n" +
-			"  journald why demo/web                           why?\n" +
 			"  journald replay --gaps --from -24h              was there always a leader?\n" +
 			"  journald proof 1204                             is this record unchanged?\n" +
 			"  journald verify --checkpoint kept.note          is the journal unchanged?\n" +
-			"  journald whatif --policy other.yaml             what if the policy differed?\n" +
-			"  journald replay --as-scenario demo --from -1h   write it as a scenario",
+			"  journald whatif --policy other.yaml             what if the policy differed?",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cli.RejectUnknownCommand,
@@ -167,9 +168,12 @@ func addCompletion(root *cobra.Command) {
 }
 
 // wrapHelp wraps the help of a command at [cli.HelpWidth] when it is shown.
-// Names, examples and indented lines are unchanged.
+// Names, examples and indented lines are unchanged. Only the root lists the global flags.
 func wrapHelp(root *cobra.Command) {
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 80 "))
+	root.SetUsageTemplate(strings.NewReplacer(
+		"Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", "`journald help` lists the global flags, such as --server and --token-file.",
+		".FlagUsages ", ".FlagUsagesWrapped 80 ",
+	).Replace(root.UsageTemplate()))
 	show := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
 		c.Long = cli.WrapText(c.Long, cli.HelpWidth)

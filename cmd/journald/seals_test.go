@@ -74,7 +74,7 @@ func TestProof(t *testing.T) {
 
 	yes := s.run("proof", "2")
 	require.Zero(t, yes.code, yes.err)
-	require.Contains(t, yes.out, "Record 2 is unchanged: it is among the records up to ")
+	require.Contains(t, yes.out, "Record 2 is unchanged: it matches checkpoint ")
 	require.Contains(t, yes.err, c.Key)
 	yes = s.run("proof", "2", "--key", c.Key)
 	require.Zero(t, yes.code, yes.err)

@@ -114,7 +114,7 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 		return InvalidEvents(At(NoIndex, err))
 	case errors.Is(err, journal.ErrFull):
 		return NewError(http.StatusInsufficientStorage, "journal-full",
-			"the journal is full; raise nats.maxBytes")
+			"the journal is full; raise nats.maxBytes and nats.maxStore")
 	case errors.Is(err, journal.ErrHole):
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return NewError(http.StatusInternalServerError, "journal-hole", err.Error())

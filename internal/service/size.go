@@ -204,7 +204,7 @@ func (s *journalSizeSampler) tryAdmit(batch *Batch) error {
 		return nil
 	}
 	return api.NewError(http.StatusInsufficientStorage, "journal-filling", fmt.Sprintf(
-		"the journal holds %d of %d bytes, and what is left is for %s; nothing was stored; raise nats.maxBytes",
+		"the journal holds %d of %d bytes, and what is left is for %s; nothing was stored; raise nats.maxBytes and nats.maxStore",
 		s.size.Bytes, s.size.MaxBytes, reservedFor))
 }
 

@@ -10,6 +10,7 @@ import { userName } from "./identity.js";
 import { follow, subjectOf } from "./live.js";
 import { carryOut, newStep, plan } from "./orders.js";
 import { exact, formatTime } from "./time.js";
+import { sentence } from "./words.js";
 
 /** @typedef {import("./orders.js").Subject} Subject */
 /** @typedef {import("./orders.js").Step} Step */
@@ -242,6 +243,6 @@ function previewOf(step) {
   ];
   return h("div", { class: "preview" },
     h("b", { class: isRefused ? "bad" : "good" }, `${isRefused ? "✕" : "✓"} ${titleOf(step)} would be ${isRefused ? "refused" : verdict}`),
-    h("ul", {}, lines.map((line) => line && h("li", {}, name(line)))),
+    h("ul", {}, lines.map((line) => line && h("li", {}, sentence(line)))),
     !isRefused && command([kind, component ? `${group}/${component}` : group, ...(candidate ? [candidate] : [])], input));
 }

@@ -1,6 +1,6 @@
 // @ts-check
 // Shows the server's sentences and names, which are exact, in the form for a reader.
-import { h, name, printable } from "./dom.js";
+import { h, printable } from "./dom.js";
 import { exact } from "./time.js";
 
 /**
@@ -17,7 +17,8 @@ export const holder = (id) => h("bdi", { title: shortID(id) !== id && id }, prin
 
 /**
  * Returns a sentence with short names, and with its times in the zone of the page.
+ * A suggested command is shown as code and left unchanged, so that it can be pasted.
  * @param {string} text
  */
-export const sentence = (text) =>
-  name(shortID(text).replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => (Date.parse(time) ? exact(Date.parse(time)) : time)));
+export const sentence = (text) => h("bdi", {}, text.split(/`(journald [^`]*)`/).map((part, i) => (i % 2 ? h("code", {}, printable(part))
+  : printable(shortID(part).replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => (Date.parse(time) ? exact(Date.parse(time)) : time))))));

@@ -24,7 +24,7 @@ func TestReadmeIncident(t *testing.T) {
 	journald publish health demo candidate=web-2 incarnation=1 check=db run=1 status=pass
 	for run in 1 2 3; do
 		journald publish health demo candidate=web-1 incarnation=1 check=db run=$run status=fail \
-			reason="sh: exit status 1: database is read-only"
+			reason="psql: exit status 1: database is read-only"
 	done`)
 	s.Await("journald get events --kind yield", "… yield applied …")
 	s.Run(`journald publish revoke demo/web session=S1 reason=yielded

@@ -99,6 +99,7 @@ func testArguments(t *testing.T, s *docpage.Shell) {
 
 func testReadme(t *testing.T, s *docpage.Shell) {
 	s.StandIns["make test"] = func(string) {} // CI runs it
+	s.StandIns["make demo"] = func(string) {} // and this
 	s.StandIns["make run"] = func(command string) {
 		s.Run("set -m; " + command + ` &
 			until curl -fs "$JOURNALD_SERVER/readyz"; do kill -0 $!; sleep 0.5; done

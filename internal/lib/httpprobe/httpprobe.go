@@ -6,13 +6,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 
 	"github.com/leadership-journal/journald/internal/lib/network"
-	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
 )
 
@@ -24,6 +25,7 @@ type Client struct{ http http.Client }
 
 // Response is the answer of a server.
 type Response struct {
+	Host   string
 	Code   int
 	Status string // the code with its text
 	Body   string // its beginning
@@ -50,22 +52,25 @@ func New(caFile string) (*Client, error) {
 	}}, nil
 }
 
-// Ask sends a request, by default a GET. Its errors have no secrets.
-func (c *Client) Ask(ctx context.Context, method, url string) (*Response, error) {
-	request, err := http.NewRequestWithContext(ctx, cmp.Or(method, http.MethodGet), url, http.NoBody)
+// Ask sends a request, by default a GET. Its errors name only the host, since the rest of a URL may be a secret.
+func (c *Client) Ask(ctx context.Context, method, address string) (*Response, error) {
+	request, err := http.NewRequestWithContext(ctx, cmp.Or(method, http.MethodGet), address, http.NoBody)
 	if err != nil {
 		return nil, err
 	}
 	response, err := c.http.Do(request)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		err = failed.Err
+	}
 	if err != nil {
-		return nil, redact.Request(err)
+		return nil, fmt.Errorf("ask %s: %w", request.URL.Host, err)
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody))
 	if err != nil {
-		return nil, fmt.Errorf("read the answer of %s: %w", redact.Secrets(url), err)
+		return nil, fmt.Errorf("read the answer of %s: %w", request.URL.Host, err)
 	}
-	return &Response{response.StatusCode, response.Status, string(body), len(body) == maxBody}, nil
+	return &Response{request.URL.Host, response.StatusCode, response.Status, string(body), len(body) == maxBody}, nil
 }
 
 // Has reports whether the response has this status or, if that is 0, any of 2xx.

@@ -54,7 +54,7 @@ func (p Program) Run(ctx context.Context) error {
 func (p Program) Output(ctx context.Context) (string, error) {
 	output, sink, err := collectOutput()
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.name(), err)
 	}
 	cmd := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...)
 	cmd.Dir = p.Dir
@@ -75,7 +75,7 @@ func (p Program) Output(ctx context.Context) (string, error) {
 	release, err := startGroup(cmd)
 	_ = sink.Close() // the program has its own copy, and nothing was written to this one
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.name(), err)
 	}
 	if err = cmd.Wait(); err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		err = output.awaitEnd(ctx)
@@ -94,8 +94,8 @@ func (p Program) Output(ctx context.Context) (string, error) {
 	case err == nil:
 		return string(output.tail.data), nil
 	case p.OmitOutput:
-		return "", fmt.Errorf("%s: %w", p.Command[0], err)
+		return "", fmt.Errorf("%s: %w", p.name(), err)
 	default:
-		return "", fmt.Errorf("%s: %w: %s", p.Command[0], err, text)
+		return "", fmt.Errorf("%s: %w: %s", p.name(), err, text)
 	}
 }

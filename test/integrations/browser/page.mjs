@@ -252,6 +252,11 @@ await step(page, "mute, unmute and forget", async () => {
   assert.equal(await page.getByRole("heading", { name: "trial", exact: true }).count(), 0);
 });
 
+await step(page, "a suggested command is code", async () => {
+  const shown = await page.evaluate(async () => (await import("/assets/words.js")).sentence("run `journald forget a/<b>` if `it` has ended").innerHTML);
+  assert.equal(shown, "run <code>journald forget a/&lt;b&gt;</code> if `it` has ended");
+});
+
 const markup = "<img src=x onerror=alert(1)>\"'" + "W".repeat(90);
 const odd = { group: "odd", component: "a/%2F:" + "W".repeat(120) };
 const reason = "فشل القرص </noscript><b>\u202eevil\u2028\u009b31m" + "W".repeat(300);

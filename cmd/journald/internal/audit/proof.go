@@ -120,9 +120,7 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 
 // printProven prints that the record is unchanged.
 func (p *proofCommand) printProven(sequence uint64, c *seal.Checkpoint) {
-	fmt.Fprintf(p.Out,
-		"Record %d is unchanged: it is among the records up to %d that %s signed, to the byte.\n",
-		sequence, c.Size, cli.Printable(c.Origin))
+	fmt.Fprintf(p.Out, "Record %d is unchanged: it matches checkpoint %d of %s.\n", sequence, c.Size, cli.Printable(c.Origin))
 }
 
 // checkCovered returns an error if a checkpoint does not cover a record,

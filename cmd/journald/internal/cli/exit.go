@@ -216,10 +216,10 @@ func (p *Problem) commandText(text string) string {
 // unknownNameText returns the message for a group or component that does not
 // exist, with the command that lists the existing ones.
 func unknownNameText(u *api.UnknownName) string {
-	text := "the journal has no record of a group of this name; `journald get groups` lists all"
+	text := "group " + Printable(u.Group) + " not found; `journald get groups` lists all"
 	if u.Component != "" {
 		command := shell.Command("journald get leaders", u.Group)
-		text = "the group has no component of this name; `" + command + "` lists those it has"
+		text = "component " + Printable(u.Group+"/"+u.Component) + " not found; `" + command + "` lists those of the group"
 	}
 	if u.RequestedTime != "" {
 		text = "as of " + u.RequestedTime + ": " + text

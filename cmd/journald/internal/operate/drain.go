@@ -42,6 +42,8 @@ type drainStep struct {
 	Next      string       `json:"next,omitzero"`      // the new leader
 	Sequence  uint64       `json:"sequence,omitzero"`
 	Reason    string       `json:"reason,omitzero"`
+
+	isFinalError bool // the command ends with Reason, so the table leaves it out
 }
 
 func newDrain(r *cli.Remote) *cobra.Command {
@@ -117,7 +119,12 @@ func (d *drainCommand) printSteps(out *cli.Printer) error {
 		{Header: "VERDICT", Cell: func(s *drainStep) string { return cmp.Or(string(s.Verdict), "failed") }},
 		{Header: "NEXT", Cell: func(s *drainStep) string { return cli.OrDash(s.Next) }},
 		{Header: "SEQUENCE", Cell: func(s *drainStep) string { return cli.EpochText(s.Sequence) }},
-		{Header: "REASON", Cell: func(s *drainStep) string { return cli.OrDash(s.Reason) }},
+		{Header: "REASON", Cell: func(s *drainStep) string {
+			if s.isFinalError {
+				return "see the error"
+			}
+			return cli.OrDash(s.Reason)
+		}},
 		{Header: "CANDIDATE", Wide: d.host == "", Cell: func(s *drainStep) string { return cli.OrDash(s.Candidate) }},
 	}, about))
 	if d.dryRun {
@@ -253,6 +260,7 @@ func (d *drainCommand) record(ctx context.Context, step drainStep, err error) bo
 	switch kind := step.Kind; {
 	case err != nil:
 		step.Reason, _, _ = strings.Cut(err.Error(), "\n") // the rest is about --id
+		step.isFinalError = d.failure == nil
 		err = &cli.ExitError{Code: cli.ExitCode(ctx, err), Err: fmt.Errorf("%s %s: %s", kind, step.About, step.Reason)}
 	case step.Verdict == view.Invalid:
 		err = cli.NegativeAnswer(fmt.Errorf("the %s of %s would be refused", kind, step.About))

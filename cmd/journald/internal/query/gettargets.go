@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
@@ -27,7 +28,10 @@ func (g *getCommand) listTargets(ctx context.Context, group, component string) (
 		}
 	}
 	l := cli.NewListing(rows, targetColumns(g.At.Now()), func(r *targetRow) string { return r.About + " " + r.Name })
-	l.EmptyText = "No target has had a leader to show. `journald diff` also compares the bucket leaders."
+	l.EmptyText = "No leader has been published yet."
+	if slices.ContainsFunc(components, func(c api.ComponentRow) bool { return c.State() == "confirmed" }) {
+		l.EmptyText = "No targets are configured for these leaders, so they are published only in the NATS bucket leaders."
+	}
 	return l, nil
 }
 
