@@ -94,7 +94,7 @@ func (inf *faultInference) inspectRecord(i int, r *journal.Record, v *view.View)
 			inf.stopLockHolderHeartbeats(i, holder, r.Time.Add(-lockDuration))
 		}
 		inf.inferFromAbsence(i, d.Absence)
-		inf.inferFromNote(i, d, v.Component(inf.group, r.Event.Component))
+		inf.inferFromNote(i, d, v.Component(inf.group, r.Event.Component), joinedLeader(v, r))
 	case *journal.Alert:
 		if g != nil && d.Name == "NoLeader" {
 			inf.inferFromNoLeader(i, r, d, v)
@@ -408,13 +408,13 @@ func (inf *faultInference) endSilence(i int, candidate string) {
 }
 
 // inferFromNote handles journald's note that a leader has lapsed or fallen silent, or is back.
-func (inf *faultInference) inferFromNote(i int, d *journal.Watch, c *view.Component) {
+func (inf *faultInference) inferFromNote(i int, d *journal.Watch, c *view.Component, leader string) {
 	switch {
-	case d.Follows == 0 || c == nil || c.Term == nil || c.Term.Epoch != d.Sequence:
+	case d.Follows == 0 || leader == "" || c.Term.Epoch != d.Sequence:
 	case d.Vacant != "" || d.Until.IsZero():
-		inf.addSilence(i, c.Term.Candidate, laterTime(d.Since, c.Term.Since))
+		inf.addSilence(i, leader, laterTime(d.Since, c.Term.Since))
 	default:
-		inf.endSilence(i, c.Term.Candidate)
+		inf.endSilence(inf.beforeClears(i), leader)
 	}
 }
 

@@ -97,8 +97,8 @@ func (c *controller) start(kind string) *replica {
 	name := "web-x-" + rand.String(5)
 	c.create("/api/v1/namespaces/"+c.home+"/pods", `
 metadata: {name: %s, finalizers: [example.com/kubelet], labels: {pod-template-hash: x},
-  ownerReferences: [{apiVersion: v1, kind: %s, name: web-x, uid: u}]}
-spec: {containers: [{name: web, image: web}]}`, name, kind)
+  ownerReferences: [{apiVersion: %s/v1, kind: %s, name: web-x, uid: u}]}
+spec: {containers: [{name: web, image: web}]}`, name, map[string]string{"ReplicaSet": "apps", "Job": "batch"}[kind], kind)
 
 	config := rest.CopyConfig(c.config)
 	line := testenv.NewTCPProxy(c, strings.TrimPrefix(config.Host, "https://"))

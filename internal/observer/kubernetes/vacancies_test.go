@@ -241,7 +241,7 @@ func TestRequestsForWorkloads(t *testing.T) {
 		for i := range leases {
 			pod := fmt.Sprint("pod-", i)
 			s.apply("statefulsets", fmt.Sprint("set-", i), "spec: {replicas: 0}")
-			s.apply("pods", pod, "metadata: {name: %s, namespace: default, ownerReferences: [{kind: StatefulSet, name: set-%d}]}", pod, i)
+			s.apply("pods", pod, "metadata: {name: %s, namespace: default, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: set-%d}]}", pod, i)
 			spec := heldBy(pod, time.Now(), time.Now())
 			spec.LeaseDurationSeconds = new(int32(3600))
 			s.write(fmt.Sprint("lock-", i), spec)

@@ -9,7 +9,7 @@ steps:
   - confirm: {component: b, session: S2, address: h1}
   - pause: {}
   - join: {candidate: k1, incarnation: 2, components: [a, b]}
-  - advance: 28s
+  - advance: 14s
   - release: {component: a, session: S1, reason: lost}
   - revoke: {component: b, session: S2, reason: shutdown}
   - advance: 29s
