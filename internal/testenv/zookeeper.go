@@ -51,11 +51,6 @@ func StartZooKeeper(ctx context.Context, size int, settings ...string) (*ZooKeep
 	return z, nil
 }
 
-// StartZooKeeperFrom starts a single server of the version on a class path.
-func StartZooKeeperFrom(ctx context.Context, classpath string, settings ...string) (*ZooKeeperNodes, error) {
-	return startZooKeeper(ctx, []string{"java", "-cp", classpath}, 1, FreePorts, settings...)
-}
-
 // startZooKeeper retries with other ports if another program has taken one.
 func startZooKeeper(
 	ctx context.Context, java []string, size int, ports func(n int) ([]int, error), settings ...string,
@@ -145,7 +140,7 @@ func ZooKeeperEnsemble(tb testing.TB, size int, settings ...string) *ZooKeeperNo
 // ZooKeeperFrom is [ZooKeeper] with the version on a class path.
 func ZooKeeperFrom(tb testing.TB, classpath string, settings ...string) *ZooKeeperNodes {
 	tb.Helper()
-	z, err := StartZooKeeperFrom(tb.Context(), classpath, settings...)
+	z, err := startZooKeeper(tb.Context(), []string{"java", "-cp", classpath}, 1, FreePorts, settings...)
 	if err != nil {
 		tb.Fatal(err)
 	}

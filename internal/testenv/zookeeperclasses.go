@@ -33,7 +33,7 @@ func zooKeeperClasses(ctx context.Context, java string) (string, error) {
 		name: "recording the classes of ZooKeeper",
 		key:  fmt.Sprintf("zookeeper-%.6x", inputs.Sum(nil)),
 		install: func(ctx context.Context, _, out string, _ io.Writer) error {
-			recording := []string{java, "-XX:ArchiveClassesAtExit=" + filepath.Join(out, name)}
+			recording := []string{java, "-cp", debianZooKeeper, "-XX:ArchiveClassesAtExit=" + filepath.Join(out, name)}
 			z, err := startZooKeeper(ctx, recording, 1, FreePorts)
 			if err != nil {
 				return err

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,15 +18,9 @@ import (
 )
 
 const (
-	// The manifest of zooKeeperJar puts its dependencies on the class path,
-	// except for a logger.
-	zooKeeperJar            = "/usr/share/java/zookeeper.jar"
-	zooKeeperLoggerJar      = "/usr/share/java/slf4j-simple.jar"
-	zooKeeperClasspath      = zooKeeperJar + string(os.PathListSeparator) + zooKeeperLoggerJar
 	zooKeeperMain           = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 	zooKeeperStopTimeout    = 20 * time.Second
 	zooKeeperRequestTimeout = time.Second
-	zooKeeperInstall        = "apt-get install -y --no-install-recommends zookeeper default-jre-headless"
 )
 
 // zooKeeperConfig is the template of zoo.cfg.
@@ -66,27 +59,6 @@ type zooKeeperNode struct {
 	dir  string
 }
 
-// InstalledZooKeeper returns the class path of Debian's package, and an error if its files are missing.
-func InstalledZooKeeper() (classpath string, err error) {
-	for _, jar := range []string{zooKeeperJar, zooKeeperLoggerJar} {
-		_, statErr := os.Stat(jar)
-		err = errors.Join(err, statErr)
-	}
-	return zooKeeperClasspath, err
-}
-
-// zooKeeperProgram returns the java program and its first options, after
-// checking that ZooKeeper is installed.
-func zooKeeperProgram(ctx context.Context) ([]string, error) {
-	java, err := exec.LookPath("java")
-	_, notInstalled := InstalledZooKeeper()
-	if err = errors.Join(err, notInstalled); err != nil {
-		return nil, fmt.Errorf("finding ZooKeeper (install it with `%s`): %w", zooKeeperInstall, err)
-	}
-	classes, err := zooKeeperClasses(ctx, java)
-	return []string{java, "-XX:SharedArchiveFile=" + classes}, err
-}
-
 func (n *zooKeeperNode) addr() string { return net.JoinHostPort(loopback, strconv.Itoa(n.port)) }
 
 // configure writes the node's zoo.cfg and myid. extraConfig is appended to
@@ -110,9 +82,8 @@ func (n *zooKeeperNode) start(r *child.Reaper, java []string) (err error) {
 	options := []string{
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-		"-cp", zooKeeperClasspath,
 	}
-	args := slices.Concat(options, java[1:], []string{zooKeeperMain, filepath.Join(n.dir, "zoo.cfg")}) // the last -cp counts
+	args := slices.Concat(options, java[1:], []string{zooKeeperMain, filepath.Join(n.dir, "zoo.cfg")})
 	n.Process, err = r.Start(n.Name, &n.Output, java[0], args...)
 	return err
 }

@@ -22,7 +22,6 @@ import (
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -101,7 +100,7 @@ type zooKeeper struct {
 }
 
 func newZooKeeper(t *testing.T) *zooKeeper {
-	classpath, err := javabuild.ZooKeeper(t.Context())
+	classpath, err := testenv.MavenZooKeeper(t.Context(), t.Output())
 	require.NoError(t, err)
 	ports, err := testenv.FreePorts(1)
 	require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"os/signal"
 	"syscall"
 	"time"
@@ -63,9 +64,10 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 		return err
 	}
 	backends = append(backends, kubernetes)
-	switch zooKeeper, err := startZooKeeper(ctx, out, files.Dir); {
-	case errors.Is(err, errNoJava):
-		fmt.Fprintf(out, "The demo shows Kubernetes alone, because %v.\n", err)
+	zooKeeper, err := startZooKeeper(ctx, out, files.Dir)
+	switch missing, isMissing := errors.AsType[*exec.Error](err); {
+	case isMissing:
+		fmt.Fprintf(out, "ZooKeeper needs Java and Maven, but %s is not installed, so the demo\nshows Kubernetes alone.\n", missing.Name)
 	case err != nil:
 		return err
 	default:

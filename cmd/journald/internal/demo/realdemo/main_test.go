@@ -64,6 +64,6 @@ func TestDemoWithoutJava(t *testing.T) {
 	t.Setenv("PATH", path)
 	var out strings.Builder
 	require.NoError(t, run(t.Context(), &out, false))
-	require.Regexp(t, `(?s)Kubernetes alone.*java is not installed.*configmap +http://web-1:8080.*0 violations`, out.String())
+	require.Regexp(t, `(?s)java is not installed.*Kubernetes alone.*configmap +http://web-1:8080.*0 violations`, out.String())
 	require.NotContains(t, out.String(), "znode")
 }

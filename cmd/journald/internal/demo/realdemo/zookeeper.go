@@ -9,7 +9,6 @@ import (
 	"io"
 	"log"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -19,13 +18,10 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/demo"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 	"github.com/leadership-journal/journald/journal"
 )
 
 const parentZnode = "/demo-leaders/"
-
-var errNoJava = errors.New("ZooKeeper needs Java and Maven")
 
 // znode is the target in ZooKeeper.
 type znode struct {
@@ -35,7 +31,7 @@ type znode struct {
 }
 
 func startZooKeeper(ctx context.Context, progress io.Writer, dir string) (*znode, error) {
-	classpath, err := findZooKeeper(ctx, progress)
+	classpath, err := testenv.ZooKeeperClasspath(ctx, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -45,28 +41,13 @@ func startZooKeeper(ctx context.Context, progress io.Writer, dir string) (*znode
 		return nil, err
 	}
 	fmt.Fprintln(progress, "Starting ZooKeeper on loopback.")
-	if z.server, err = testenv.StartZooKeeperFrom(ctx, classpath); err != nil {
+	if z.server, err = testenv.StartZooKeeper(ctx, 1); err != nil {
 		return nil, err
 	}
 	if z.conn, _, err = gozk.Connect(z.server.Servers(), time.Minute, gozk.WithLogger(log.New(io.Discard, "", 0))); err != nil {
 		return nil, errors.Join(err, z.server.Stop())
 	}
 	return z, nil
-}
-
-// findZooKeeper returns the class path of Debian's package, or else of a pinned version from Maven.
-func findZooKeeper(ctx context.Context, progress io.Writer) (string, error) {
-	if _, err := exec.LookPath("java"); err != nil {
-		return "", fmt.Errorf("%w, and java is not installed", errNoJava)
-	}
-	if classpath, err := testenv.InstalledZooKeeper(); err == nil {
-		return classpath, nil
-	}
-	if _, err := exec.LookPath("mvn"); err != nil {
-		return "", fmt.Errorf("%w, and mvn is not installed", errNoJava)
-	}
-	fmt.Fprintln(progress, "Resolving ZooKeeper with Maven, which downloads it once.")
-	return javabuild.ZooKeeper(ctx)
 }
 
 func (z *znode) configure(settings *config.Config) { settings.ZooKeeper.Servers = z.server.Servers() }
