@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -127,7 +129,7 @@ func (p *vacancyPoller) read(ctx context.Context, batches vacancyBatches) {
 	}
 	hasLock, outranksDeletion := p.tracker.electionKeys(), p.tracker.queue.recorder.HasWantedLeaders()
 	for _, batch := range batches {
-		readWanted := sync.OnceValue(func() *journal.Workload {
+		readWanted := sync.OnceValues(func() (*journal.Workload, error) {
 			soon, cancel := context.WithTimeout(ctx, workloadTimeout)
 			defer cancel()
 			return p.tracker.podFinder.readWanted(soon, &batch[0])
@@ -135,7 +137,7 @@ func (p *vacancyPoller) read(ctx context.Context, batches vacancyBatches) {
 		for _, v := range batch {
 			switch {
 			case outranksDeletion && v.FromObserver && !hasLock[v.Key]:
-				p.record(v, func() *journal.Workload { return p.readWithoutLock(ctx, v.Key, readWanted) })
+				p.record(v, func() (*journal.Workload, error) { return p.readWithoutLock(ctx, &v, readWanted) })
 			case outranksDeletion || !v.HasEnded || hasLock[v.Key]:
 				p.record(v, readWanted)
 			}
@@ -143,27 +145,31 @@ func (p *vacancyPoller) read(ctx context.Context, batches vacancyBatches) {
 	}
 }
 
+// workloadReader returns the note for a vacancy.
+type workloadReader func() (*journal.Workload, error)
+
 // readWithoutLock lets the workload decide after the deletion of a lock, but ends an election that is no longer observed.
-func (p *vacancyPoller) readWithoutLock(ctx context.Context, key observer.Key, readWanted func() *journal.Workload) *journal.Workload {
+// The right to read workloads is optional, so without it the deletion decides, unless the workload was last seen to want a leader.
+func (p *vacancyPoller) readWithoutLock(ctx context.Context, v *observer.Vacancy, readWanted workloadReader) (*journal.Workload, error) {
 	ctx, cancel := context.WithTimeout(ctx, workloadTimeout)
 	defer cancel()
-	if p.tracker.podFinder.isOutOfScope(ctx, key) {
-		return &journal.Workload{Reason: "the observer leaves its lock out"}
+	if p.tracker.podFinder.isOutOfScope(ctx, v.Key) {
+		return &journal.Workload{Reason: "the observer leaves its lock out"}, nil
 	}
-	w := readWanted()
-	if w != nil && w.Reason == "" {
-		return &journal.Workload{Reason: "its lock was deleted, and its workload tells nothing"}
+	w, err := readWanted()
+	if (err == nil && w.Reason == "") || (apierrors.IsForbidden(err) && !v.Workload.IsWanted) {
+		return &journal.Workload{Reason: "its lock was deleted, and its workload tells nothing"}, nil
 	}
-	return w
+	return w, err
 }
 
 // record queues the read for one election, and the note with its answer.
-func (p *vacancyPoller) record(v observer.Vacancy, readWanted func() *journal.Workload) {
+func (p *vacancyPoller) record(v observer.Vacancy, readWanted workloadReader) {
 	read := p.reads[v.Key]
 	p.tracker.queue.add(v.Key, func(ctx context.Context, r *observer.Recorder) error {
-		w := readWanted()
-		if w == nil || w.Reason == "" {
-			return nil
+		w, err := readWanted()
+		if err != nil || w.Reason == "" {
+			return nil //nolint:nilerr // the failure is logged, and the next round reads again
 		}
 		lastRead := read.answeredAt
 		read.answeredAt = time.Now()

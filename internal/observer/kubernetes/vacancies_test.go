@@ -163,6 +163,19 @@ func TestUnreadableWorkloadEndsNoElection(t *testing.T) {
 			s.settle("vacant: released, wanted")
 		})
 	}
+	play(t, "a refusal after the workload has answered", func(s scene) {
+		s.deploy()
+		s.release("lock")
+		s.settle("vacant: released, wanted")
+		s.refuse("deployments", http.StatusForbidden)
+		s.setNetwork(cut) // so that a new list shows the deletion
+		s.remove("lock")
+		s.scale(1)
+		s.dropWatchCache()
+		s.setNetwork(connected)
+		s.wait(time.Minute)
+		s.settle("vacant: released, wanted")
+	})
 	play(t, "a refused pod", func(s scene) {
 		s.refuse("pods", http.StatusForbidden)
 		s.deploy()

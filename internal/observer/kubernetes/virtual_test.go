@@ -171,7 +171,8 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 func (s *virtualServer) list(resource string, revision int) []byte {
 	items := map[string]json.RawMessage{}
 	for i := revision - 2; i >= 0 && len(items) < len(s.newest); i-- {
-		if v := s.versions[i]; v.resource == resource && items[v.name] == nil {
+		v := s.versions[i]
+		if _, exists := s.newest[v.name]; exists && v.resource == resource && items[v.name] == nil {
 			items[v.name] = v.text
 		}
 	}

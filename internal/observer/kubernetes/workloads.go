@@ -63,30 +63,29 @@ func (pod *podState) workload() *journal.Workload {
 	return w
 }
 
-// readWanted finds out whether a vacancy should be filled. It returns nil after a
-// failure, and a note without a reason if Kubernetes does not tell.
-func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) *journal.Workload {
+// readWanted finds out whether a vacancy should be filled. The note has no reason if Kubernetes does not tell.
+func (p *podFinder) readWanted(ctx context.Context, v *observer.Vacancy) (*journal.Workload, error) {
 	w := &journal.Workload{Name: v.Workload.Name, Pod: v.Workload.Pod}
 	namespace, rest, _ := strings.Cut(w.Name, "/")
 	kind, name, _ := strings.Cut(rest, "/")
 	if w.Pod != "" {
 		var pod podState
 		if err := p.get(ctx, p.request("/api/v1", namespace, "pods").Name(w.Pod), &pod); err != nil && !isDeletion(err) {
-			return nil
+			return nil, err
 		}
 		if c := pod.initContainerAt(v.Stopped); c != nil {
 			if c.State.Running.StartedAt.IsZero() {
 				w = &journal.Workload{} // the container can't fail any more, so there is nothing left to follow
 			}
 			w.Reason = "the holder was the init container " + c.Name
-			return w
+			return w, nil
 		}
 	}
 	var err error
 	if w.Wanted, w.Reason, err = p.wantsPod(ctx, namespace, kind, name); err != nil {
-		return nil
+		return nil, err
 	}
-	return w
+	return w, nil
 }
 
 // wantsPod reports whether a workload asks for a pod. The reason is empty if that is not known.

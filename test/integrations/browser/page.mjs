@@ -235,7 +235,7 @@ await step(page, "mute, unmute and forget", async () => {
   assert.equal(await button("Forget trial/web").count(), 0);
   await carryOut("Mute", "Done");
   await page.keyboard.press("Escape");
-  await has(/Muted until .* by on-call: kernel update/, page.getByRole("list", { name: "Muted" }));
+  await has(/muted until .* by on-call: kernel update/, page.getByRole("list", { name: "Muted" }));
   await check(page, "muted", [390, "light"]);
   await open("/");
   await has("trial/web", page.getByRole("list", { name: "Muted" }));
