@@ -140,7 +140,7 @@ fmt: ### format the code
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 	@grep -rE --include='*_test.go' -o '^func Fuzz[A-Za-z0-9_]+' . | sort | while IFS=: read -r file name; do \
-		(set -x; go test -run '^$$' -fuzz "^$${name#func }$$" -fuzztime '$(FUZZTIME)' "$$(dirname "$$file")" </dev/null); \
+		(set -x; go test -tags long -run '^$$' -fuzz "^$${name#func }$$" -fuzztime '$(FUZZTIME)' "$$(dirname "$$file")" </dev/null); \
 	done
 
 MUTANTS ?= 1000
@@ -171,8 +171,8 @@ soak: testenv ## search the orders of events deeply; test CHECKS new cases of ea
 	RAPID_CHECKS='$(CHECKS)' go test -count 1 -p 1 -timeout 5h $(TESTFLAGS) ./journal ./policy ./scenario ./view
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 CGO_ENABLED=1 go test -tags servers,faults -count 1 -timeout 1h -race $(TESTFLAGS) ./adapters/zk
-	JOURNALD_LIVES=1000 go test -count 1 -timeout 5h -run '^TestLives$$' $(TESTFLAGS) ./cmd/journald
-	JOURNALD_ROUNDS='$(ROUNDS)' go test -count 1 -timeout 1h -run '^TestLastingAddress$$' $(TESTFLAGS) ./cmd/journald
+	JOURNALD_LIVES=1000 go test -tags long -count 1 -timeout 5h -run '^TestLives$$' $(TESTFLAGS) ./cmd/journald
+	JOURNALD_ROUNDS='$(ROUNDS)' go test -tags long -count 1 -timeout 1h -run '^TestLastingAddress$$' $(TESTFLAGS) ./cmd/journald
 	JOURNALD_LOCKS=500 go test -count 1 -timeout 1h -v -run '^TestRandomHour$$' $(TESTFLAGS) ./internal/observer/kubernetes
 	JOURNALD_DAYS=3650 JOURNALD_JOBS=280 go test -tags servers -count 1 -timeout 2h -v -run '^TestYears$$' $(TESTFLAGS) ./test/load/forget
 	JOURNALD_FAULTS='$(FAULTS)' go test -tags servers,faults -count 1 -timeout 2h -v -run '^TestKillsAndFreezes' $(TESTFLAGS) ./candidate/internal/exclusion

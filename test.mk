@@ -21,16 +21,27 @@ test gate: PROGRAM = bin/test/journald
 
 # The tests mostly wait, so more packages run at once than a small machine has processors.
 .PHONY: test
-test: scenarios ### run the tests without a build tag: no clusters, real backends, race detector, kube/ or Java
-	$(GOTEST) -p 8 ./... | grep -v 'no test files'
+test: build ### run the quick tests and the scenario files, with nothing but Go
+	$(GOTEST) -p 4 -json ./... | go run ./internal/testenv/cmd/testsummary
+	@$(PROGRAM) test scenarios/* | sed '/^ok /d'
+	@echo 'Left out: long tests, clusters, real backends, the race detector, kube/ and Java, which `make test-all` runs.'
+	@echo '`make test-adapters` tests the adapters on a real kube-apiserver and ZooKeeper, without root.'
+
+.PHONY: test-adapters
+test-adapters: ### test the adapters on a real kube-apiserver and ZooKeeper, without root (needs Java and Maven)
+	go run ./internal/testenv/cmd/kubebuild
+	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk
+
+# The packages that have tests with the tag long.
+LONG = $(sort $(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=bin '^//go:build \(?long' .)))
 
 # The last three lines have the tests that docs/reference/guarantees.md cites, and an upgrade.
 .PHONY: gate
-gate: testenv lint test-kube java build elector chaos-workers bin/journald-$(LAST_RELEASE) ### run what CI runs after make test (Debian, as root)
+gate: testenv lint test-kube java build elector chaos-workers bin/journald-$(LAST_RELEASE) demo ### run what CI runs after make test (Debian, as root)
 	CGO_ENABLED=1 $(GOTEST) -race ./alive ./candidate ./client ./health ./journal/natslog ./projector ./server
 	JOURNALD_DEPTH=2 $(GOTEST) ./test/search
-	JOURNALD_LIVES=81 $(GOTEST) -run '^TestLives$$' ./cmd/journald
-	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk ./test/integrations/flink
+	JOURNALD_LIVES=81 $(GOTEST) -tags long $(LONG)
+	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk ./test/integrations/flink ./cmd/journald/internal/demo/realdemo
 	$(GOTEST) -tags servers -run '^Test(RecoveryInKubernetes|RecoveryInZooKeeper|NightIn.*)$$' ./projector/conformance
 	$(GOTEST) -tags servers,faults -run '^Test(MainJob|Kill|LateEvents|FrozenInAPush)$$' ./test/faults/crash
 	CHAOS_PROGRAM=$(PROGRAM) $(GOTEST) -tags chaos -run 'Majority/two-down|Witnesses|Upgrade/last-three' ./test/chaos

@@ -160,8 +160,8 @@ func (r *roleReporter) prepareReport(a *roleAnswer) bool {
 		}
 		report.Lock, report.Reason = a.lock, ""
 	case report.Session != "":
-		if report.Session, report.Lock, report.Reason = "", nil, "released"; a.role == roleDown {
-			report.Reason = "lost: its program has stopped"
+		if report.Session, report.Lock = "", nil; a.role == roleStandby {
+			report.Reason = "released"
 		}
 	}
 

@@ -130,7 +130,7 @@ func TestExec(t *testing.T) {
 	require.Less(t, len(err.Error()), 300)
 	require.True(t, strings.HasSuffix(err.Error(), "y\nthe end\n"), err)
 	err = newShellProbe(t, "printf password=%05000d%0300d 7 7; exit 1")(t.Context())
-	require.EqualError(t, err, "/bin/sh: exit status 1: …", "the output begins inside a secret")
+	require.EqualError(t, err, "printf ...: exit status 1: …", "the output begins inside a secret")
 	_, err = health.Exec{}.Probe()
 	require.EqualError(t, err, "there is no command to run")
 	_, err = health.Exec{Command: []string{"no-such-program"}}.Probe()

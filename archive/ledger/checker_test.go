@@ -1,3 +1,5 @@
+//go:build long || servers
+
 package ledger_test
 
 import (

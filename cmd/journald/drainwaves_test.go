@@ -1,3 +1,5 @@
+//go:build long || servers
+
 package main
 
 import (
@@ -49,5 +51,6 @@ func TestDrainInWaves(t *testing.T) {
 	r := s.run("drain", "old", "--reason", "test")
 	require.Equal(t, 1, r.code, r.err)
 	require.Equal(t, operate.ManyMoves, strings.Count(r.err, "has moved to new"), r.err)
-	require.Regexp(t, "g/c32 +failed .*no candidate is fit", r.out)
+	require.Regexp(t, "g/c32 +failed", r.out)
+	require.Regexp(t, "transfer g/c32: .*no candidate is fit", r.err)
 }

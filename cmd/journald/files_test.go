@@ -1,3 +1,5 @@
+//go:build long || servers
+
 package main
 
 import (
@@ -13,17 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/internal/lib/utf8text"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 )
-
-// fromPowerShell returns a text as the > of Windows PowerShell saves it.
-func fromPowerShell(t *testing.T, text string) string {
-	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\n", "\r\n")
-	encoded, err := utf8text.EncodeLike([]byte{0xff, 0xfe}, "\ufeff"+text)
-	require.NoError(t, err)
-	return encoded
-}
 
 func saveAs(t *testing.T, name, text string) string {
 	path := filepath.Join(t.TempDir(), name)

@@ -49,8 +49,8 @@ func TestCommandsWithReleasedServers(t *testing.T) {
 			for _, command := range []string{"history demo/web", "get terms demo/web", "get candidates demo", "describe demo/web", "why demo/web"} {
 				require.NotContains(t, s.must(strings.Fields(command)...), "other", command)
 			}
-			require.Contains(t, s.run("get", "leaders", "nothing").err, "no record of a group")
-			require.Contains(t, s.run("get", "leaders", "demo/nothing").err, "no component of this name")
+			require.Contains(t, s.run("get", "leaders", "nothing").err, "group nothing not found")
+			require.Contains(t, s.run("get", "leaders", "demo/nothing").err, "component demo/nothing not found")
 			for _, command := range tooOldFor[r.Commit] {
 				refused := s.run(strings.Fields(command)...)
 				require.Equal(t, cli.ExitUsage, refused.code, command)

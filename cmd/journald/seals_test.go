@@ -1,3 +1,5 @@
+//go:build long || servers
+
 package main
 
 import (
@@ -19,16 +21,6 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal/stream"
 )
-
-// sealedJournal returns a server with a few sealed records.
-func sealedJournal(t *testing.T, args ...string) *testServer {
-	t.Helper()
-	s := serveSealing(t, time.Millisecond, args...)
-	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
-	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1")
-	s.await("/v1/checkpoint?from=3")
-	return s
-}
 
 // lyingServer returns the environment for a proxy that changes the answers of
 // s.

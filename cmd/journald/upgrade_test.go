@@ -1,3 +1,5 @@
+//go:build long || servers
+
 package main
 
 import (
@@ -52,12 +54,6 @@ func (r *registry) rules() (rules int) {
 // reminders returns the texts that must name an unfinished upgrade.
 func (r *registry) reminders() []string {
 	return []string{r.request("alice", "GET", "/", ""), r.try("alice status").out, r.try("alice check").out, r.try("alice check -o json").out}
-}
-
-func requireExit(t *testing.T, got result, code int, text string) {
-	t.Helper()
-	require.Equal(t, code, got.code, "%s%s", got.out, got.err)
-	require.Contains(t, got.out+got.err, text)
 }
 
 func TestFinishUpgrade(t *testing.T) {

@@ -29,7 +29,7 @@ func TestForgettingBeginsWithRetention(t *testing.T) {
 	s.more = managed + "retention: {forgetAfter: 1h, keep: 1h}\n"
 	s.restart()
 	for _, m := range s.members {
-		says("no record of a group", "describe", "done/job", "--server", "http://"+m.http)
+		says("group done not found", "describe", "done/job", "--server", "http://"+m.http)
 	}
 	s.cut()
 	var epoch uint64
