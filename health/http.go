@@ -67,8 +67,19 @@ func (h HTTP) check(ctx context.Context, client *httpprobe.Client) error {
 	case h.OmitBody:
 		return fmt.Errorf("%s answers %s", response.Host, response.Status)
 	default:
-		return fmt.Errorf("%s answers %s: %s", response.Host, response.Status, firstLine(response.Body))
+		return fmt.Errorf("%s answers %s: %s", response.Host, response.Status, firstLine(withoutPath(response.Body, h.URL)))
 	}
+}
+
+// withoutPath hides the path and the query of a URL in a text, since they may be secrets, and error pages often quote them.
+func withoutPath(text, address string) string {
+	if u, err := url.Parse(address); err == nil && len(u.RequestURI()) > len("/") {
+		text = strings.ReplaceAll(text, u.RequestURI(), "/***")
+		if len(u.Path) > len("/") {
+			text = strings.ReplaceAll(text, u.Path, "/***")
+		}
+	}
+	return text
 }
 
 // firstLine returns the start of a response body in a form that can be stored

@@ -30,6 +30,9 @@ func TestHTTP(t *testing.T) {
 	mux.HandleFunc("/bad", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "no disk\nat all", http.StatusServiceUnavailable)
 	})
+	mux.HandleFunc("/ping/", func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, "no "+r.RequestURI+" and no "+r.URL.Path+" here", http.StatusNotFound)
+	})
 	mux.Handle("/moved", http.RedirectHandler("/ok", http.StatusTemporaryRedirect))
 	server := httptest.NewServer(mux)
 	defer server.Close()
@@ -44,6 +47,7 @@ func TestHTTP(t *testing.T) {
 		{health.HTTP{URL: "/head", Method: "HEAD"}, ""},
 		{health.HTTP{URL: "/bad"}, " answers 503 Service Unavailable: no disk"},
 		{health.HTTP{URL: "/bad", Status: 503}, ""},
+		{health.HTTP{URL: "/ping/secret?k=secret"}, "no /*** and no /*** here"},
 		{health.HTTP{URL: "/moved"}, "answers 307 Temporary Redirect"},
 		{health.HTTP{URL: "/moved", Status: 307}, ""},
 	} {

@@ -3,8 +3,9 @@
 //
 // The bucket has one key for each component, <group>.<component>, with both
 // names escaped as in subjects but with = for %. A write is conditional on the
-// key's revision, and refused if the key has a higher sequence. No key is ever
-// deleted: a withdrawn leader is null, and the sequence stays as the fence.
+// key's revision, and refused if the key has a higher sequence. A withdrawn
+// leader is null, so that the sequence stays as the fence. Only the key of a
+// forgotten component is deleted.
 //
 // The server syncs its disk once for each message, or once for an atomic batch.
 // So a single write is sent at once, and the writes that arrive until it is

@@ -12,7 +12,7 @@ import (
 func TestMessagesOfAFirstDay(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		s := serve(t, "--data", t.TempDir())
-		require.Contains(t, s.run("get", "targets").err, "No leader has been published")
+		require.Contains(t, s.run("get", "targets").err, "No target has published a leader")
 		s.must("publish", "grant", "shop/web", "candidate=b", "session=S2", "lock.kind=lease", "lock.revision=12")
 		s.must("publish", "confirm", "shop/web", "candidate=b", "session=S2", "address=b:80")
 		require.Contains(t, s.run("get", "targets").err, "No targets are configured")

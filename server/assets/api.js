@@ -2,7 +2,7 @@
 // Requests to the HTTP API, and the parts of its answers that the page uses.
 
 /** @typedef {{name: string, reason: string, sequence: number, since: string}} Alert */
-/** @typedef {{candidate?: string, address: string, sequence: number}} Intent */
+/** @typedef {{session?: string, candidate?: string, address: string, sequence: number}} Intent */
 /** @typedef {{name: string, state: string, error?: string, leader?: {candidate?: string, address?: string}}} TargetState */
 /**
  * @typedef {object} Row
@@ -12,6 +12,7 @@
  * @property {string} availability
  * @property {string} state
  * @property {number} [epoch]
+ * @property {string} [session]
  * @property {string} [candidate]
  * @property {string} [since]
  * @property {Intent} [leader]

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// firstProgram matches the start of a shell command, unless quotes or expansions leave a doubt where its variables end.
-var firstProgram = regexp.MustCompile(`^\s*(?:\w+=[\w./:@,+-]*\s+)*(?:exec\s+)?([\w./+-]+)(?:[\s;]|$)`)
+// firstProgram matches the start of a shell command, unless escapes or substitutions leave a doubt where its variables end.
+var firstProgram = regexp.MustCompile(`^\s*(?:(?:exec|env|\w+=(?:[\w./:@,+$-]*|'[^']*'|"[^"\\(\x60]*"))\s+)*([\w./+-]+)(?:[\s;]|$)`)
 
 // name returns what errors call the program. For a shell that is the program which it is
 // told to run. The arguments and variables are left out, because they may be secrets.

@@ -28,7 +28,7 @@ func (g *getCommand) listTargets(ctx context.Context, group, component string) (
 		}
 	}
 	l := cli.NewListing(rows, targetColumns(g.At.Now()), func(r *targetRow) string { return r.About + " " + r.Name })
-	l.EmptyText = "No leader has been published yet."
+	l.EmptyText = "No target has published a leader yet."
 	if slices.ContainsFunc(components, func(c api.ComponentRow) bool { return c.State() == "confirmed" }) {
 		l.EmptyText = "No targets are configured for these leaders, so they are published only in the NATS bucket leaders."
 	}

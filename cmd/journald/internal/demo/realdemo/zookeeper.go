@@ -36,7 +36,7 @@ func startZooKeeper(ctx context.Context, progress io.Writer, dir string) (*znode
 		return nil, err
 	}
 	z := &znode{javaOptions: filepath.Join(dir, "zkcli")}
-	options := fmt.Appendf(nil, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp %q org.apache.zookeeper.ZooKeeperMain", classpath)
+	options := fmt.Appendf(nil, "-Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp %q org.apache.zookeeper.ZooKeeperMain", classpath)
 	if err := os.WriteFile(z.javaOptions, options, 0o600); err != nil {
 		return nil, err
 	}
