@@ -1,3 +1,5 @@
+//go:build unix
+
 package agent
 
 import (
@@ -5,7 +7,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -21,9 +22,6 @@ func loadRole(t *testing.T, keys string) (*LoadedConfig, error) {
 }
 
 func TestAnswersOfEachKind(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the commands need a shell")
-	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if status, err := strconv.Atoi(r.URL.Path[1:]); err == nil {
 			w.WriteHeader(status)

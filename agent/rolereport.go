@@ -179,29 +179,29 @@ func (r *roleReporter) send(ctx context.Context, wait time.Duration) (pause time
 	answer, err := r.client.ReportLock(ctx, r.component, &r.report)
 	switch {
 	case ctx.Err() != nil:
-		return 0, nil
+		return 0, context.Cause(ctx)
 	case client.IsPermanent(err):
 		return 0, err
 	case err != nil:
-		r.remark("journald has not taken the report, so it may show an outdated leader", err.Error())
+		r.remark("journald has not taken the report, so it may show an outdated leader: " + err.Error())
 		r.hooks.follow(ctx, r.component, &r.report, &api.LockResult{StepDown: r.hooks.isYielding(r.report.Session)})
 		return r.opts.role.period, nil
 	case answer.Doubted:
-		r.remark("another program also says that it leads", answer.Reason)
+		r.remark("another program also says that it leads: " + answer.Reason)
 	default:
-		r.remark("journald warns", answer.Warning)
+		r.remark(answer.Warning)
 	}
 	r.report.Cursor = answer.Cursor
 	r.hooks.follow(ctx, r.component, &r.report, answer)
 	return time.Duration(answer.AskAgainInMs) * time.Millisecond, nil
 }
 
-// remark logs a warning, unless its detail is empty or the same as the last.
-func (r *roleReporter) remark(message, detail string) {
-	if detail != "" && detail != r.lastRemark {
-		r.logger.Warn(message, "detail", detail)
+// remark logs a problem with a report, unless it is empty or the same as the last.
+func (r *roleReporter) remark(problem string) {
+	if problem != "" && problem != r.lastRemark {
+		r.logger.Warn("the report of the role has a problem", "problem", problem)
 	}
-	r.lastRemark = detail
+	r.lastRemark = problem
 }
 
 // resignIfStandby is called when the agent stops. Without it, a standby would be offered the lead until it has missed its reports.

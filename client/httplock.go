@@ -12,22 +12,23 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// These calls are for the agent, and no part of [Client]. A request that is sent to a second server does no harm, since its cursor counts once.
+// These calls are for the agent, and no part of [Client]. A request
+// that is sent to a second server does no harm, since its cursor counts once.
 
 // ReportLock sends a request to the route lock.
 func (c *httpClient) ReportLock(ctx context.Context, component string, report *api.LockReport) (*api.LockResult, error) {
 	var answer *api.LockResult
-	err := c.postAbout(ctx, component, "lock", time.Duration(report.WaitMs)*time.Millisecond, report, &answer)
+	err := c.postAbout(ctx, url.PathEscape(component)+"/lock", time.Duration(report.WaitMs)*time.Millisecond, report, &answer)
 	return answer, err
 }
 
 // Resign sends a request to the route resign.
 func (c *httpClient) Resign(ctx context.Context, component string, resignation *api.Resignation) error {
-	return c.postAbout(ctx, component, "resign", 0, resignation, new(any))
+	return c.postAbout(ctx, url.PathEscape(component)+"/resign", 0, resignation, new(any))
 }
 
-// postAbout sends a request about a component, for whose answer the server may wait.
-func (c *httpClient) postAbout(ctx context.Context, component, route string, wait time.Duration, request, answer any) error {
+// postAbout sends a request to a route below the group's components, for whose answer the server may wait.
+func (c *httpClient) postAbout(ctx context.Context, route string, wait time.Duration, request, answer any) error {
 	ctx, done, err := c.startCall(ctx)
 	if err != nil {
 		return err
@@ -37,7 +38,7 @@ func (c *httpClient) postAbout(ctx context.Context, component, route string, wai
 	if err != nil {
 		return fmt.Errorf("encode a request to the route %s: %w", route, err)
 	}
-	path := "/v1/groups/" + url.PathEscape(c.group) + "/components/" + url.PathEscape(component) + "/" + route
+	path := "/v1/groups/" + url.PathEscape(c.group) + "/components/" + route
 	const hedges = false
 	return c.tryServers(ctx, wait+renewTimeout, hedges, func(ctx context.Context, server *url.URL, _ time.Duration) error {
 		return c.exchange(ctx, http.MethodPost, server.String()+path, body, answer)

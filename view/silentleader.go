@@ -183,7 +183,8 @@ func (l Liveness) listensSince() time.Time { return maxTime(l.ResumedAt, l.Since
 // signBeforeListening returns the last sign of an external leader that has not been heard since then, or zero.
 func (d *decider) signBeforeListening() time.Time {
 	g, live := d.group, &d.liveness
-	if live.Proven == nil || g.Policy.Election == policy.Managed || d.now.Sub(live.listensSince()) > 2*time.Duration(g.Policy.Health.StaleAfter) {
+	if live.Proven == nil || g.Policy.Election == policy.Managed ||
+		d.now.Sub(live.listensSince()) > 2*time.Duration(g.Policy.Health.StaleAfter) {
 		return time.Time{}
 	}
 	sign := g.LastRepeat(d.component)

@@ -27,7 +27,8 @@ func (f *recordApplier) noteTwin(d *journal.Ready) bool {
 	if d.Reason != reasonTwoProcesses || !f.group.has(feature.TwoHolders) {
 		return false
 	}
-	f.component.mutableHandover().Twin = twin{Epoch: f.component.Term.Epoch, Found: f.view.time, Until: f.view.time.Add(f.group.twinLifetime())}
+	now := f.view.time
+	f.component.mutableHandover().Twin = twin{Epoch: f.component.Term.Epoch, Found: now, Until: now.Add(f.group.twinLifetime())}
 	f.view.queue.add(f.group, f.component)
 	return true
 }

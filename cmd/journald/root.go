@@ -171,7 +171,8 @@ func addCompletion(root *cobra.Command) {
 // Names, examples and indented lines are unchanged. Only the root lists the global flags.
 func wrapHelp(root *cobra.Command) {
 	root.SetUsageTemplate(strings.NewReplacer(
-		"Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}", "`journald help` lists the global flags, such as --server and --token-file.",
+		"Global Flags:\n{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}",
+		"`journald help` lists the global flags, such as --server and --token-file.",
 		".FlagUsages ", ".FlagUsagesWrapped 80 ",
 	).Replace(root.UsageTemplate()))
 	show := root.HelpFunc()

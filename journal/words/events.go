@@ -209,7 +209,7 @@ func order(actor string, data journal.Data) string {
 		if d.Alert != "" {
 			return actor + " unmuted the alert " + d.Alert
 		}
-		return actor + " cancelled the mute"
+		return actor + " canceled the mute"
 	case *journal.Policy:
 		if d.Settles != 0 && d.Decision != nil {
 			return actor + " no longer waits for the former lease"

@@ -140,7 +140,9 @@ func (pod *podState) hasLostPatroni() bool {
 	if main == "" && len(pod.Spec.Containers) > 0 {
 		main = pod.Spec.Containers[0].Name
 	}
-	runs := slices.ContainsFunc(pod.Status.Containers, func(c containerStatus) bool { return c.Name == main && !c.State.Running.StartedAt.IsZero() })
+	runs := slices.ContainsFunc(pod.Status.Containers, func(c containerStatus) bool {
+		return c.Name == main && !c.State.Running.StartedAt.IsZero()
+	})
 	return !runs || has("ContainersReady", corev1.ConditionTrue) // for a lost node, only the condition Ready is changed
 }
 

@@ -70,7 +70,9 @@ func (c *Cluster) primaryFault(holder string) (fault, unknown string) {
 func (c *Cluster) strictFault(holder string) (fault, unknown string) {
 	isChosen := c.SyncStandby != "" && c.SyncStandby != "*"
 	for name, m := range c.Members {
-		isNamed := slices.ContainsFunc(strings.Split(c.SyncStandby, ","), func(s string) bool { return strings.EqualFold(strings.TrimSpace(s), name) })
+		isNamed := slices.ContainsFunc(strings.Split(c.SyncStandby, ","), func(s string) bool {
+			return strings.EqualFold(strings.TrimSpace(s), name)
+		})
 		streams := m.Replication == "streaming"
 		switch {
 		case name == holder || m.fault() != "":

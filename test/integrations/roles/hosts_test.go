@@ -94,7 +94,7 @@ func (h *host) write(name, text string) string {
 }
 
 func (h *host) start(line string, more ...string) *exec.Cmd {
-	cmd := exec.Command("ip", slices.Concat([]string{"netns", "exec", h.name}, strings.Fields(line), more)...) //nolint:noctx // powerOff ends it
+	cmd := exec.Command("ip", slices.Concat([]string{"netns", "exec", h.name}, strings.Fields(line), more)...) // powerOff ends it
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = h.dir, &h.log, &h.log, time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	require.NoError(h.t, cmd.Start(), install)

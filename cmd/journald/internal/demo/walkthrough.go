@@ -68,7 +68,8 @@ func StartStory(ctx context.Context, out io.Writer, stage Stage) (w *Story, err 
 	for _, target := range stage.Targets {
 		settings.Targets = append(settings.Targets, target.Spec())
 	}
-	w.journal, err = startJournal(ctx, policy.Default(), stage.Configure, func(c *node.Config) { c.Settings.Groups = []config.Group{settings} })
+	addGroup := func(c *node.Config) { c.Settings.Groups = []config.Group{settings} }
+	w.journal, err = startJournal(ctx, policy.Default(), stage.Configure, addGroup)
 	return w, err
 }
 

@@ -327,7 +327,8 @@ func (g *getCommand) listGroups(ctx context.Context, group, _ string) (*cli.List
 	l := cli.NewListing(groups, groupColumns(), func(r *api.GroupRow) string { return r.Name })
 	l.EmptyText = "There is no group yet. The first event creates one."
 	if all > len(groups) {
-		l.EmptyText, l.Footnote = "No group has an election.", "--ended also lists "+cli.Plural(all-len(groups), "group")+" whose elections have ended."
+		l.EmptyText = "No group has an election."
+		l.Footnote = "--ended also lists " + cli.Plural(all-len(groups), "group") + " whose elections have ended."
 	}
 	return l, nil
 }
@@ -337,7 +338,9 @@ func withoutEnded(groups []api.GroupRow) (rest []api.GroupRow) {
 	isTargetFailing := func(a view.Alert) bool { return a.Name == "TargetFailing" } // the server lists these in any case
 	for _, g := range groups {
 		elections := len(g.Components)
-		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool { return c.Ended && !slices.ContainsFunc(c.Alerts, isTargetFailing) })
+		g.Components = slices.DeleteFunc(g.Components, func(c api.ComponentRow) bool {
+			return c.Ended && !slices.ContainsFunc(c.Alerts, isTargetFailing)
+		})
 		if elections == 0 || len(g.Components)+len(g.Remarks()) > 0 {
 			rest = append(rest, g)
 		}

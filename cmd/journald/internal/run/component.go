@@ -49,8 +49,9 @@ func (o *runCommand) warnIfLast(ctx context.Context) {
 			continue // that instance has yet to apply the leave
 		}
 		if subject := o.group + "/" + o.component; len(joined) == 0 && c.Availability == view.Down && c.Mute == nil {
-			o.logger.Warn("no candidate of " + subject + " is left, so this will page unless one returns. To avoid that, run `" +
-				shell.Command("journald forget", subject) + "` if it is retired, `journald mute` for a planned stop, or a one-off command with --wait 10m")
+			o.logger.Warn("no candidate is left, so this will page unless one returns", "component", subject,
+				"advice", "run `"+shell.Command("journald forget", subject)+"` if it is retired, "+
+					"`journald mute` for a planned stop, or a one-off command with --wait 10m")
 		}
 		return
 	}

@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -24,7 +25,7 @@ func TestKeptDemo(t *testing.T) {
 	defer interrupt()
 	reader, writer := io.Pipe()
 	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, writer, true); writer.Close() }()
+	go func() { ended <- errors.Join(run(ctx, writer, true), writer.Close()) }()
 
 	var words []string
 	commands := 0
