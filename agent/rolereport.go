@@ -185,7 +185,7 @@ func (r *roleReporter) send(ctx context.Context, wait time.Duration) (pause time
 	case err != nil:
 		r.remark("journald has not taken the report, so it may show an outdated leader: " + err.Error())
 		r.hooks.follow(ctx, r.component, &r.report, &api.LockResult{StepDown: r.hooks.isYielding(r.report.Session)})
-		return r.opts.role.period, nil
+		return r.opts.role.period, nil //nolint:nilerr // the next report is the retry
 	case answer.Doubted:
 		r.remark("another program also says that it leads: " + answer.Reason)
 	default:
