@@ -203,7 +203,7 @@ func TestLastingFailureOfAStandbyIsReportedRarely(t *testing.T) {
 		startService(t, sim, "a")
 		sim.waitFor(t, "a leads", isLedBy("a"))
 		var fault atomic.Value
-		fault.Store("no space left")
+		fault.Store("")
 		startService(t, sim, "b", func(c *Config, _ *Callbacks) {
 			c.Checks = []health.Check{diskCheck(func(context.Context) error {
 				if fault.Load() == "" {
@@ -212,12 +212,13 @@ func TestLastingFailureOfAStandbyIsReportedRarely(t *testing.T) {
 				return fmt.Errorf("%s at %d", fault.Load(), time.Now().Unix())
 			})}
 		})
+		advance(time.Minute) // its first run races with its join
 		for _, step := range []struct {
 			fault   string
 			lasts   time.Duration
 			records int
 		}{
-			{"no space left", time.Hour, 2 + 3 + 3}, // two while its health is unknown, failureThreshold, and one in 15 minutes
+			{"no space left", time.Hour, 3 + 3}, // failureThreshold, and one in 15 minutes
 			{"read-only", time.Minute, 1},
 			{"", time.Minute, 1},
 			{"read-only", time.Minute, 3},
