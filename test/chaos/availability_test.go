@@ -40,6 +40,26 @@ func TestCutLink(t *testing.T) {
 	})
 }
 
+// TestLaggingBridge parts two members just after the return of the third, which alone reaches both and still lags.
+func TestLaggingBridge(t *testing.T) {
+	withJournald(t, setup{size: 3, identities: true, callers: true}, func(j *journald) {
+		c := j.cluster
+		for i := range setting[int](t, "CHAOS_LOSSES") {
+			way := []string{"isolate", "unplug"}[i%2]
+			c.harmless(fmt.Sprint("lagging bridge ", i, " after ", way), func() {
+				away := c.pick(heartbeats)
+				faults[way](c, away, 12*time.Second)
+				c.heal()
+				c.pause(400*time.Millisecond + c.upTo(1600*time.Millisecond))
+
+				others := c.peers(away)
+				c.cut(others[0], others[1])
+				c.pause(25 * time.Second)
+			})
+		}
+	})
+}
+
 func TestRollingRestart(t *testing.T) {
 	withAndWithoutIdentities(t, setup{size: 3, callers: true}, func(j *journald) { restartAll(j.cluster) })
 }

@@ -48,11 +48,21 @@ func (p *peers) bridge(group []string) string {
 	return ""
 }
 
+// mayPush reports whether this member may start the election of a group. The end of a cut link can't
+// hear a leader at the other end, and so takes the bridge's word for it that there is none.
+func (p *peers) mayPush(name string, group []string) bool {
+	bridge := p.bridge(group)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return bridge == "" || p.saysLeaderless(bridge, name)
+}
+
 // bridging passes what this member leads to the bridge, while a link of its own is cut.
 type bridging struct {
 	*Member
 	looks         int // steps in a row with a bridge
 	transferredAt time.Time
+	before        map[string]natsserver.Group // at the last of these steps
 }
 
 func (b *bridging) step(ctx context.Context) error {
@@ -61,18 +71,25 @@ func (b *bridging) step(ctx context.Context) error {
 		b.looks = 0
 		return nil
 	}
-	if b.looks++; b.looks <= bridgeLooks || time.Since(b.transferredAt) < transferInterval {
-		return nil
+	groups := b.allGroups()
+	if b.looks++; b.looks > bridgeLooks && time.Since(b.transferredAt) >= transferInterval {
+		for name, g := range groups {
+			b.transfer(ctx, name, g)
+		}
 	}
-	for name, g := range b.allGroups() {
-		b.transfer(ctx, name, g)
-	}
+	b.before = groups
 	return nil
+}
+
+// hasCaughtUp reports whether a member has all that the leader's log had a step ago. Under load it never has
+// the very last entry. One that lags can't be elected, and would lose the leader from which it fetches the rest.
+func hasCaughtUp(id string, now, before natsserver.Group) bool {
+	return now.Term == before.Term && now.Replicated[id] >= before.LogEnd[1]
 }
 
 func (b *bridging) transfer(ctx context.Context, name string, g natsserver.Group) {
 	bridge := b.peers.bridge(g.Peers)
-	if bridge == "" || g.Leader != natsconn.PeerID(b.name) {
+	if bridge == "" || g.Leader != natsconn.PeerID(b.name) || !hasCaughtUp(bridge, g, b.before[name]) {
 		return
 	}
 	b.logger.WarnContext(ctx, "this member has no link to one that runs, and hands over to a member that reaches both",

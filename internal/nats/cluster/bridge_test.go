@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/nats/natsserver"
 )
 
 func TestBridgeHearsAllThatAreAlive(t *testing.T) {
@@ -37,4 +39,25 @@ func TestOldAnswerNamesNoBridge(t *testing.T) {
 		"b": {ping: 18, ownPing: 18, hears: []string{"a", "b", "c"}},
 	}}
 	require.Empty(t, p.bridge([]string{"a", "b", "c"}))
+}
+
+func TestEndOfACutLinkPushesOnlyWhatTheBridgeFindsLeaderless(t *testing.T) {
+	bridge := answer{ping: 20, ownPing: 20, hears: []string{"a", "b", "c"}}
+	bridge.whileLeaderless, bridge.leaderless = 20, map[string]natsserver.LogEnd{"heartbeats": {}}
+	p := &peers{pings: 20, answers: map[string]answer{"a": {ping: 20, ownPing: 20, hears: []string{"a", "b"}}, "b": bridge}}
+	group := []string{"a", "b", "c"}
+	require.True(t, p.mayPush("heartbeats", group))
+	require.False(t, p.mayPush("journal", group))
+
+	bridge.whileLeaderless = 19 // its newest answer names no group
+	p.answers["b"] = bridge
+	require.False(t, p.mayPush("heartbeats", group))
+}
+
+func TestBridgeHasCaughtUpWithTheLogOfAStepAgo(t *testing.T) {
+	before := natsserver.Group{Term: 3, LogEnd: natsserver.LogEnd{3, 100}}
+	now := natsserver.Group{Term: 3, LogEnd: natsserver.LogEnd{3, 600}, Replicated: map[string]uint64{"b": 100, "c": 99}}
+	require.True(t, hasCaughtUp("b", now, before))
+	require.False(t, hasCaughtUp("c", now, before))
+	require.False(t, hasCaughtUp("b", now, natsserver.Group{}), "the group is new")
 }

@@ -152,7 +152,7 @@ func (e *elections) step(ctx context.Context) error {
 	pending, leaderless, reigns := map[string]pendingElection{}, map[string]natsserver.Group{}, map[string]reign{}
 	for name, g := range groups {
 		r := e.reigns[name]
-		if !r.isAlive(name, g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority && e.peers.bridge(g.Peers) == "" {
+		if !r.isAlive(name, g, e.peers) && e.peers.countHeard(g.Peers) >= g.Majority && e.peers.mayPush(name, g.Peers) {
 			pending[name], leaderless[name] = e.push(ctx, name, g), g
 		}
 		reigns[name] = r

@@ -235,12 +235,18 @@ func (p *peers) agreeOnNoLeader(name string, g natsserver.Group) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, id := range g.Peers {
-		a := p.answers[id]
-		if _, ok := a.leaderless[name]; ok && a.whileLeaderless >= max(a.ownPing, p.pings-1) {
+		if p.saysLeaderless(id, name) {
 			needed--
 		}
 	}
 	return needed <= 0 && g.Leader == ""
+}
+
+// saysLeaderless reports whether a member has just said that a group has no leader. The caller must hold p.mu.
+func (p *peers) saysLeaderless(id, group string) bool {
+	a := p.answers[id]
+	_, ok := a.leaderless[group]
+	return ok && a.whileLeaderless >= max(a.ownPing, p.pings-1)
 }
 
 // hasSteppedDown reports whether the leader of a term has said that the group has none. An answer

@@ -34,6 +34,9 @@ type Group struct {
 	// IsBehind tells that it has or awaits later ones.
 	Committed uint64
 	IsBehind  bool
+
+	// Replicated has the newest entry that each other server has acknowledged, if this one leads.
+	Replicated map[string]uint64
 }
 
 // LogEnd is the term and the index of a Raft log's last entry. A server votes for
@@ -46,6 +49,10 @@ func (s *Server) Groups(account string) map[string]Group {
 	groups := map[string]Group{}
 	status := s.server.Raftz(&server.RaftzOptions{AccountFilter: account})
 	for name, g := range (*status)[account] {
+		replicated := map[string]uint64{}
+		for id, peer := range g.Peers {
+			replicated[id] = peer.LastReplicatedIndex
+		}
 		groups[name] = Group{
 			Peers:     append(slices.Collect(maps.Keys(g.Peers)), g.ID),
 			Leader:    g.Leader,
@@ -56,6 +63,8 @@ func (s *Server) Groups(account string) map[string]Group {
 			IsPaused:  g.Paused,
 			Committed: g.Committed,
 			IsBehind:  g.PIndex > g.Committed || g.CatchingUp,
+
+			Replicated: replicated,
 		}
 	}
 	return groups
