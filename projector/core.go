@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/indexheap"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/journal"
@@ -97,6 +98,8 @@ type Work struct {
 type Batch struct {
 	ID     uint64
 	Events []journal.Event
+
+	isSeparable bool // the events may also be stored one after the other
 }
 
 // Push is a write to an object in a backend.
@@ -594,7 +597,15 @@ func (c *Core) decide(now time.Time) {
 		}
 		c.pendingDecisions[p.Group] = true
 		c.queueBatch(pendingBatch{group: p.Group, groupVersion: p.Basis}, events)
+		c.newBatches[len(c.newBatches)-1].isSeparable = c.isSeparable(&p)
 	}
+}
+
+// isSeparable reports whether a decision is a revoke with a grant that need no atomic batch, which would cost a single
+// server six syncs. The grant is void unless the revoke has counted, and an election follows a revoke alone (rule PairedDecision).
+func (c *Core) isSeparable(p *view.Proposal) bool {
+	_, isRevoke := p.Data[0].(*journal.Revoke)
+	return isRevoke && p.Seen == 0 && feature.SeparateGrants.In(c.view.Rules())
 }
 
 // isGroupBusy reports whether a group must wait before it makes another

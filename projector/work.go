@@ -9,6 +9,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/stepwise"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -39,6 +40,9 @@ const (
 // stored, or this instance stops acting.
 func (p *Projector) appendBatch(ctx context.Context, b Batch) {
 	b.Events = journal.JoinHandOvers(b.Events)
+	if b.isSeparable {
+		ctx = stepwise.Allow(ctx)
+	}
 	p.unstored.note(b.ID, nil)
 	defer p.unstored.remove(b.ID)
 	for wait := range retry.Backoff(ctx, minLogRetry, maxLogRetry) {

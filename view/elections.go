@@ -22,7 +22,7 @@ import (
 //   - Its lease has ended, which obliges it to stop by itself.
 //   - It has failed to confirm the term in time, and so never began to work.
 //
-// The old term is revoked in the same batch that grants the next one, unless no
+// The old term is revoked in the same decision that grants the next one, unless no
 // candidate is left (invariant NoVacancy). A paused group has no elections.
 func (d *decider) decideManagedElection() {
 	if d.group.Policy.Election != policy.Managed || d.group.Paused {

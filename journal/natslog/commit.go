@@ -17,6 +17,7 @@ import (
 	"github.com/synadia-io/orbit.go/jetstreamext"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/lib/stepwise"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -110,7 +111,7 @@ const maxUnbatchedRequests = 8
 // This is faster for a few requests on a single server. If one of them needs an
 // atomic batch anyway, the others are sent with it.
 func isFasterUnbatched(batch []*appendRequest) bool {
-	needsAtomicBatch := func(r *appendRequest) bool { return len(r.pendingMessages()) > 1 }
+	needsAtomicBatch := func(r *appendRequest) bool { return len(r.pendingMessages()) > 1 && !stepwise.IsAllowed(r.ctx) }
 	return len(batch) <= maxUnbatchedRequests && !slices.ContainsFunc(batch, needsAtomicBatch)
 }
 
@@ -189,14 +190,21 @@ func (l *Log) commitSeparately(batch []*appendRequest) error {
 	return nil
 }
 
-// commitRequest sends the events of one request atomically. A permanent refusal
-// is recorded in r.err. A returned error means that the request must be sent
-// again.
+// commitRequest sends the events of one request atomically or, if it allows that, one by one
+// to a single server. A permanent refusal is recorded in r.err. A returned error means
+// that the request must be sent again.
 func (l *Log) commitRequest(r *appendRequest) error {
-	err := l.publish(r.pendingMessages())
+	messages := r.pendingMessages()
+	if stepwise.IsAllowed(r.ctx) && !l.isReplicated() {
+		messages = messages[:1]
+	}
+	err := l.publish(messages)
 	switch publishOutcomeOf(err) {
 	case outcomeStored:
-		return l.confirmAcks([]*appendRequest{r})
+		if err := l.confirmAcks([]*appendRequest{r}); err != nil || len(r.pendingMessages()) == 0 {
+			return err
+		}
+		return l.commitRequest(r)
 	case outcomeRefused:
 		r.err = err
 		return nil

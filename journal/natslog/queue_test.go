@@ -1,6 +1,7 @@
 package natslog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/stepwise"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -70,6 +72,26 @@ func TestProjectorPassesTheQueue(t *testing.T) {
 		next := q.nextCommit()
 		require.Same(t, takeovers[0], next[0])
 		require.Same(t, takeovers[1], next[1])
+	})
+}
+
+func TestSingleServerSparesTheAtomicBatchIfItMay(t *testing.T) {
+	testOneAndThreeNodes(t, func(t *testing.T, l *Log) {
+		isAtomic := func(ctx context.Context, events []journal.Event) bool {
+			acks, err := l.Append(ctx, events...)
+			require.NoError(t, err)
+			require.Equal(t, acks[0].Sequence+1, acks[1].Sequence)
+			m, err := l.getMessage(ctx, acks[1].Sequence)
+			require.NoError(t, err)
+			return m.Header.Get("Nats-Batch-Id") != ""
+		}
+		require.True(t, isAtomic(t.Context(), confirms("a", 2)))
+		require.Equal(t, l.isReplicated(), isAtomic(stepwise.Allow(t.Context()), confirms("b", 2)))
+
+		interrupted := confirms("c", 2)
+		_, err := l.Append(t.Context(), interrupted[0])
+		require.NoError(t, err)
+		require.False(t, isAtomic(stepwise.Allow(t.Context()), interrupted), "a retry adds only the second event")
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -39,7 +40,7 @@ type decisionChecker struct {
 
 	// Some decisions are stored as a pair, such as a revoke and the
 	// successor's grant. After the first, requiredNextDecision describes the
-	// second, which must be the very next record.
+	// second, which must be the very next record unless it is optional.
 	requiredNextDecision struct {
 		sequence   uint64
 		events     []journal.Event // the acceptable alternatives
@@ -59,6 +60,7 @@ type decisionChecker struct {
 type groupVersion struct {
 	version   uint64
 	startTime time.Time
+	grants    []journal.Event // that may follow the revoke with which it began, also after other records
 }
 
 func newDecisionChecker(v *view.View) *decisionChecker {
@@ -100,6 +102,9 @@ func (dc *decisionChecker) checkDecision(r *journal.Record) (violation string, i
 
 	if dc.requiredNextDecision.sequence == r.Sequence && dc.isRequiredNextDecision(&r.Event) {
 		return "", true // checked together with the previous record
+	}
+	if current := dc.groupVersions[g.Name]; current != nil && containsDecision(current.grants, &r.Event) {
+		return "", true // checked together with its revoke
 	}
 	return dc.explainViolation(g, &r.Event, r.Time), true
 }
@@ -319,10 +324,12 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 		dc.takeoverTime = dc.view.Time()
 	}
 
+	revoke, isRevoke := r.Event.Data.(*journal.Revoke)
+	isSeparable := isRevoke && revoke.Decision != nil && revoke.Seen == 0 && feature.SeparateGrants.In(dc.view.Rules())
 	if len(dc.possibleNextDecisions) > 0 && result.Verdict == view.Applied {
 		dc.requiredNextDecision.sequence = r.Sequence + 1
 		dc.requiredNextDecision.events = dc.possibleNextDecisions
-		dc.requiredNextDecision.isOptional = dc.mayStandAlone
+		dc.requiredNextDecision.isOptional = dc.mayStandAlone || isSeparable
 		dc.requiredNextDecision.violation = newViolation(r, Batch,
 			"the "+dc.possibleNextDecisions[0].Data.Kind()+" that was decided with it does not follow")
 	}
@@ -341,8 +348,10 @@ func (dc *decisionChecker) recordApplied(r *journal.Record, result view.Result) 
 		dc.groupVersions[g.Name] = current
 	}
 	if current.version != g.Version {
-		current.version = g.Version
-		current.startTime = dc.view.Time()
+		*current = groupVersion{version: g.Version, startTime: dc.view.Time()}
+		if isSeparable {
+			current.grants = dc.possibleNextDecisions
+		}
 	}
 }
 
@@ -363,7 +372,9 @@ func (dc *decisionChecker) checkRequiredNextDecision(r *journal.Record) []Violat
 // isRequiredNextDecision reports whether an event is one of the decisions that
 // the previous record requires.
 func (dc *decisionChecker) isRequiredNextDecision(e *journal.Event) bool {
-	return slices.ContainsFunc(dc.requiredNextDecision.events, func(want journal.Event) bool {
-		return isSameDecision(&want, e)
-	})
+	return containsDecision(dc.requiredNextDecision.events, e)
+}
+
+func containsDecision(decisions []journal.Event, e *journal.Event) bool {
+	return slices.ContainsFunc(decisions, func(want journal.Event) bool { return isSameDecision(&want, e) })
 }

@@ -216,20 +216,6 @@ func TestForgedDecisions(t *testing.T) {
 			"decision: no rule",
 		},
 		{
-			"an expired holder replaced by an excluded candidate", managedElection,
-			func(w testJournal) []journal.Event { return w.newReplacement("expired", "jm-3") },
-			"batch: the grant that was decided with it does not follow",
-		},
-		{
-			"an expired holder without a successor", managedElection,
-			func(w testJournal) []journal.Event {
-				return append(w.newReplacement("expired", "jm-2")[:1], journal.Event{
-					ID: "1", Source: "candidate/jm-2", Group: groupOf(w), Data: &journal.Leave{Candidate: "jm-2", Incarnation: "1"},
-				})
-			},
-			"batch: the grant that was decided with it does not follow",
-		},
-		{
 			"a yield to an unfit candidate", managedElection,
 			func(w testJournal) []journal.Event {
 				return w.newDecision("rest", &journal.Yield{Session: w.session("rest"), Reason: "disk", To: "jm-3"})
@@ -265,6 +251,34 @@ func (w testJournal) newReplacement(reason, by string) []journal.Event {
 	return w.newDecision("rest",
 		&journal.Revoke{Session: w.session("rest"), Reason: reason, Decision: &journal.Decision{}},
 		&journal.Grant{Candidate: by, Session: "00000000-0000-8000-8000-000000000001", Decision: &journal.Decision{}})
+}
+
+// Rule PairedDecision: only the newest rules let a revoke and its grant be stored one by one.
+func TestRecordsBetweenARevokeAndItsGrant(t *testing.T) {
+	for rules, want := range map[int]string{9: "batch: the grant that was decided with it does not follow", 10: ""} {
+		records := runScenario(t, managedElection+"  - release: {component: rest, session: S1}\n")
+		records = records[:slices.IndexFunc(records, func(r journal.Record) bool { return r.Event.Data.Kind() == "release" })+1]
+		takeover := records[0].Event
+		takeover.Data.(*journal.Takeover).Rules = rules
+		raw, err := takeover.Encode()
+		require.NoError(t, err)
+		records[0] = journal.NewRecord(1, records[0].Time, takeover.Subject(), raw)
+
+		v := viewOf(records)
+		g := v.Group(groupOf(records))
+		epoch, instance := v.Projector()
+		pair := g.Proposals(g.Components["rest"], v.Time(), view.Liveness{})[0].Events("projector/"+instance, epoch, v.Time())
+		foreign := journal.Event{ID: "1", Source: "candidate/x", Group: "other", Data: &journal.Leave{Candidate: "x", Incarnation: "1"}}
+		firstViolation := func(events ...journal.Event) string {
+			_, found := verifyJournal(t, slices.Clip(records).add(t, events...))
+			_, text, _ := strings.Cut(append(found, "")[0], " ")
+			return text
+		}
+		require.Empty(t, firstViolation(pair...))
+		require.Equal(t, want, firstViolation(pair[0], foreign))
+		require.Equal(t, want, firstViolation(pair[0], foreign, pair[1]))
+		require.NotEmpty(t, firstViolation(records.newReplacement("released", "jm-3")...), "jm-3 is excluded")
+	}
 }
 
 // The journal doesn't have all expiries. A decision that some expiry would

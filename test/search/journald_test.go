@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/lib/stepwise"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
@@ -162,6 +163,13 @@ type gatedLog struct{ *instance }
 func (l gatedLog) Append(ctx context.Context, events ...journal.Event) (acks []journal.Ack, err error) {
 	if ctx.Err() != nil || len(events) == 0 {
 		return nil, ctx.Err()
+	}
+	if stepwise.IsAllowed(ctx) && len(events) > 1 { // anything can happen between the steps
+		if acks, err = l.Append(ctx, events[0]); err != nil {
+			return nil, err
+		}
+		rest, err := l.Append(ctx, events[1:]...)
+		return append(acks, rest...), err
 	}
 	w := l.world
 	text := l.name + " appends " + describe(events...)

@@ -90,4 +90,5 @@ const (
 	ReadyConfirms  Feature = 10 // a confirm may say that the leader is ready
 	NestedOptional Feature = 10 // a * at the end of a pattern in optional also matches slashes
 	BareWatches    Feature = 10 // a service's watch without a sequence says nothing about the fence
+	SeparateGrants Feature = 10 // rule PairedDecision: other records may come between a revoke and its grant
 )

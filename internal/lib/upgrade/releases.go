@@ -33,6 +33,7 @@ func releaseOf(rules int) release {
 			"The next leaders of lock reports and campaigns count as ready, so that a load balancer's health check finds them.",
 			"A * at the end of a pattern in policy.optional also matches slashes, so preview-* covers preview-7/web.",
 			"A service's watch without a sequence is no drift if it has seen the right entry.",
+			"A single instance hands over faster in small groups.",
 		}},
 	}[rules]
 }
