@@ -2,7 +2,6 @@ package journal_test
 
 import (
 	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -10,49 +9,46 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"
 )
 
-var (
-	kindSection = regexp.MustCompile(`(?m)^#### (\w+)$`)
-	jsonBlock   = regexp.MustCompile("(?s)```json\n(.*?)```")
-	memberCell  = regexp.MustCompile(`(?m)^\| (` + "`[a-zA-Z]+\\??`" + `(?:, ` + "`[a-zA-Z]+\\??`" + `)*) \|`)
-	memberName  = regexp.MustCompile("`([a-zA-Z]+)(\\??)`")
-)
-
-// TestDocumentedEvents checks docs/reference/events.md against the code: it has each kind
-// once, in the order of Kinds, with all of its members and a valid example.
-func TestDocumentedEvents(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "docs", "reference", "events.md"))
-	require.NoError(t, err)
-	page, _, _ := strings.Cut(string(text), "\n## Verdicts")
-
-	envelope := jsonBlock.FindStringSubmatch(page)
-	_, err = journal.Decode([]byte(envelope[1]))
-	require.NoError(t, err, "the example of the envelope")
-
-	var kinds []string
-	sections := kindSection.FindAllStringSubmatchIndex(page, -1)
-	for i, s := range sections {
-		end := len(page)
-		if i+1 < len(sections) {
-			end = sections[i+1][0]
-		}
-		kind := page[s[2]:s[3]]
-		kinds = append(kinds, kind)
-		section, _, _ := strings.Cut(page[s[1]:end], "\n### ")
-		t.Run(kind, func(t *testing.T) { requireDocumented(t, kind, section) })
-	}
-	require.Equal(t, journal.Kinds(), kinds)
+// schema describes the data of one kind of event in openapi.json.
+type schema struct {
+	Required   []string         `json:"required"`
+	Properties map[string]any   `json:"properties"`
+	Examples   []jsontext.Value `json:"examples"`
 }
 
-func requireDocumented(t *testing.T, kind, section string) {
+// The manual lists each kind, and openapi.json has all of its members and a valid example.
+func TestDocumentedEvents(t *testing.T) {
+	page, err := os.ReadFile("../docs/reference/events.md")
+	require.NoError(t, err)
+	_, err = journal.Decode(regexp.MustCompile("(?s)```json\n(.*?)```").FindSubmatch(page)[1])
+	require.NoError(t, err, "the example of the envelope")
+
+	var api struct {
+		Components struct {
+			Schemas map[string]schema `json:"schemas"`
+		} `json:"components"`
+	}
+	text, err := os.ReadFile("../server/assets/openapi.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &api))
+	for _, kind := range journal.Kinds() {
+		t.Run(kind, func(t *testing.T) {
+			require.Regexp(t, "(?m)^\\|[^|]*`"+kind+"`[^|\n]*\\| ", string(page))
+			requireDocumented(t, kind, api.Components.Schemas[strings.ToUpper(kind[:1])+kind[1:]+"Data"])
+		})
+	}
+}
+
+func requireDocumented(t *testing.T, kind string, s schema) {
 	t.Helper()
-	example := jsonBlock.FindStringSubmatch(section)
-	require.NotNil(t, example, "an example")
-	data, err := journal.DecodeData(kind, []byte(example[1]), json.RejectUnknownMembers(true))
+	require.Len(t, s.Examples, 1)
+	data, err := journal.DecodeData(kind, s.Examples[0], json.RejectUnknownMembers(true))
 	require.NoError(t, err)
 	e := sample(kind)
 	e.Data = data
@@ -65,10 +61,8 @@ func requireDocumented(t *testing.T, kind, section string) {
 	require.NoError(t, e.Validate())
 
 	documented := map[string]bool{} // whether the member is optional
-	for _, cell := range memberCell.FindAllStringSubmatch(section, -1) {
-		for _, name := range memberName.FindAllStringSubmatch(cell[1], -1) {
-			documented[name[1]] = name[2] == "?"
-		}
+	for name := range s.Properties {
+		documented[name] = !slices.Contains(s.Required, name)
 	}
 	require.Equal(t, membersOf(reflect.TypeOf(data).Elem()), documented)
 }

@@ -20,7 +20,7 @@ func kindOf[T any, P interface {
 	return kindOfEvent{name: P(new(T)).Kind(), newData: func() Data { return P(new(T)) }, isPublic: isPublic}
 }
 
-// kinds has all kinds of event, in the order of docs/reference/events.md.
+// kinds has all kinds of event.
 var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read for each record
 	// Reports by services and observers.
 	kindOf[Join](true), kindOf[Leave](true), kindOf[Grant](true), kindOf[Revoke](true), kindOf[Confirm](true), kindOf[Ready](true),
@@ -37,8 +37,7 @@ var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read 
 	kindOf[Cut](false), kindOf[Restore](false),
 }
 
-// Kinds returns the names of all kinds of event, in the order of
-// docs/reference/events.md.
+// Kinds returns the names of all kinds of event: those of services, of operators, and of journald itself.
 func Kinds() (names []string) {
 	for _, k := range kinds {
 		names = append(names, k.name)

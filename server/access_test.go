@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -45,20 +44,20 @@ func newControl(tb testing.TB, rules ...access.Rule) (control *access.Control, t
 	return &access.Control{Authenticators: []access.Authenticator{file}, Rules: rules}, tokens
 }
 
-// documentedRights returns the table of routes in docs/reference/rights.md.
-func documentedRights(tb testing.TB) map[string]string {
+// documentedRights returns the right of each route in openapi.json.
+func documentedRights(tb testing.TB, h *harness) map[string]string {
 	tb.Helper()
-	text, err := os.ReadFile("../docs/reference/rights.md")
-	require.NoError(tb, err)
 	rights := map[string]string{}
-	for _, m := range regexp.MustCompile("(?m)^\\| `([A-Z]+ /[^`]*)` \\| (.*) \\|$").FindAllStringSubmatch(string(text), -1) {
-		rights[m[1]] = m[2]
+	for path, methods := range described(tb, h).Paths {
+		for method, operation := range methods {
+			rights[strings.ToUpper(method)+" "+path] = operation.Right
+		}
 	}
 	return rights
 }
 
 // TestRightsOfEveryRoute sends a request to each route, with each role and
-// without credentials. The table in docs/reference/rights.md has the expected rights.
+// without credentials.
 func TestRightsOfEveryRoute(t *testing.T) {
 	t.Parallel()
 	var rules []access.Rule
@@ -67,7 +66,7 @@ func TestRightsOfEveryRoute(t *testing.T) {
 	}
 	control, tokens := newControl(t, rules...)
 	h := start(t, options{access: control})
-	rights := documentedRights(t)
+	rights := documentedRights(t, h)
 	require.ElementsMatch(t, routesInSource(t), slices.Collect(maps.Keys(rights)))
 	names := strings.NewReplacer("{group}", "g", "{component}", "c", "{candidate}", "other", "{sequence}", "1", "{name}", "x")
 	for route, want := range rights {

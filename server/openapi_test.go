@@ -19,9 +19,11 @@ import (
 type description struct {
 	OpenAPI string `json:"openapi"`
 	Paths   map[string]map[string]struct {
+		Right     string `json:"x-right"`
 		Responses map[string]struct {
 			Content map[string]struct {
-				Schema map[string]any `json:"schema"`
+				Schema  map[string]any `json:"schema"`
+				Example any            `json:"example"`
 			} `json:"content"`
 		} `json:"responses"`
 	} `json:"paths"`
@@ -156,6 +158,22 @@ func TestAnswersConformToOpenAPI(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(a.body), &value))
 		require.NoError(t, d.conforms(media.Schema, value, c.target), a.body)
 	}
+}
+
+func TestSampleAnswersConformToOpenAPI(t *testing.T) {
+	t.Parallel()
+	d, samples := described(t, start(t, options{})), 0
+	for path, methods := range d.Paths {
+		for _, operation := range methods {
+			for _, response := range operation.Responses {
+				if media := response.Content["application/json"]; media.Example != nil {
+					require.NoError(t, d.conforms(media.Schema, media.Example, path))
+					samples++
+				}
+			}
+		}
+	}
+	require.Greater(t, samples, 30)
 }
 
 // conforms validates a value against the part of JSON Schema that the document

@@ -1,5 +1,5 @@
 // Package view derives the current leaders from the journal, and decides on
-// elections, yields and alerts. docs/internals/rules.md has all rules.
+// elections, yields and alerts. docs/internals/rules.md lists the rules.
 //
 // The view is a state machine that only records can change. Even its own
 // decisions take effect by going through the journal:

@@ -31,7 +31,8 @@
 // watches share a connection.
 //
 // journald needs the verbs get, list, watch, create and update on the objects
-// of its targets. All but create can be limited to resourceNames in RBAC. A
+// of its targets, and delete for the cleanup of an object with one component.
+// All but create can be limited to resourceNames in RBAC. A
 // guarded object needs no create, and update only with onErase: reelect. An
 // observed one needs neither.
 //

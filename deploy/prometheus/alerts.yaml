@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
           description: >-
-            A leader is wanted, but none works, or each fails soon after its start. `journald check {{ $labels.group }}` has the
+            A leader is expected, but none works, or each fails soon after its start. `journald check {{ $labels.group }}` has the
             cause and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }}
             --reason ...` ends the election.
       - alert: LeaderUnknown
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: "The terms of a candidate in {{ $labels.group }} keep failing"
           description: >-
-            It is held down whatever its checks say, and leads only as a trial or if nobody else can. `journald check
+            It is in a cooldown whatever its checks say, and leads only as a trial or if nobody else can. `journald check
             {{ $labels.group }}` names it and its error.
       - alert: GrantedUnconfirmed
         expr: 'max without (name) (journald:alerts_open{name="GrantedUnconfirmed"})'
@@ -117,9 +117,9 @@ groups:
         expr: 'max without (name) (journald:alerts_open{name="OrderDropped"})'
         labels: {severity: warning}
         annotations:
-          summary: "An order for {{ $labels.group }}/{{ $labels.component }} was not carried out"
+          summary: "A command for {{ $labels.group }}/{{ $labels.component }} was not carried out"
           description: >-
-            A transfer had no successor, or an order was not approved in time. `journald check` has the reason. Give the order again
+            A transfer had no successor, or a command was not approved in time. `journald check` has the reason. Repeat the command
             if it is still needed.
       - alert: YieldIgnored
         expr: 'max without (name) (journald:alerts_open{name="YieldIgnored"})'
@@ -138,14 +138,14 @@ groups:
           description: >-
             {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest
             sequence fell: the storage lost acknowledged writes, or was reset to an older state. Stop relying on the
-            elections of this journal, and restore it. If a record is missing in the middle, or differs from its seal,
+            elections of this journal, and restore it. If a record is missing in the middle, or differs from its checkpoint,
             the process ends, and its log names the sequence. `journald verify` lists all other faults.
       - alert: SealingStalled
         expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The journal grows and is not sealed"
+          summary: "The journal grows and gets no checkpoint"
           description: >-
             The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. Normally one follows
             within a minute of a new record. Until then a change of the new records would not be detected. The log of
@@ -201,7 +201,7 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and can't be replaced"
           description: >-
-            No other candidate is fit, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
+            No other candidate is eligible, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
             $labels.component }} --dry-run --reason ...` lists the reason for each candidate.
       - alert: ObserversSilent
         expr: 'max without (name) (journald:alerts_open{name="ObserversSilent"})'
@@ -217,7 +217,7 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} is silent, and may be dead"
           description: >-
-            Its regular signs of life have stopped, and nobody else is known to lead. Clients keep its address. Check the
+            Its regular heartbeats have stopped, and nobody else is known to lead. Clients keep its address. Check the
             process, its agent and their connection to journald. If the service is retired, `journald forget` ends the election.
       - alert: AgentSilent
         expr: 'max without (name) (journald:alerts_open{name="AgentSilent"})'
@@ -316,7 +316,7 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            None of them is known to lack a wanted leader, or it has a page of its own. Check the observed system, and
+            These elections expect no leader, or have critical alerts of their own. Check the observed system, and
             journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0

@@ -6,7 +6,7 @@
 // on journald's account of it.
 //
 // Every scenario checks safety, and most also set a limit on availability.
-// `make chaos` runs them, and docs/internals/testing.md lists them.
+// `make chaos` runs them, and docs/internals/testing.md explains how.
 package chaos_test
 
 import (

@@ -23,15 +23,16 @@ var selections = map[string]string{
 	"etcd": "Etcd",
 }
 
-// defaults has the values of unset variables. docs/internals/testing.md explains them.
+// defaults has the values of unset variables. CHAOS_RUN selects scenarios as -run does, CHAOS_PARALLEL
+// limits how many run at once, and CHAOS_DIR is the parent of their directories, by default /dev/shm if that has room.
 var defaults = map[string]struct{ short, full string }{
-	"CHAOS_LOSSES":   {"6", "50"},
-	"CHAOS_RESTARTS": {"3", "20"},
-	"CHAOS_ROUNDS":   {"1", "6"},
-	"CHAOS_KILLS":    {"24", "500"},
-	"CHAOS_MIX":      {"60", "3600"},
-	"CHAOS_TRUTH":    {"0", "3600"},
-	"CHAOS_CARELESS": {"0", "3600"},
+	"CHAOS_LOSSES":   {"6", "50"},    // faults in Loss, CutLink and LaggingBridge
+	"CHAOS_RESTARTS": {"3", "20"},    // rolling restarts
+	"CHAOS_ROUNDS":   {"1", "6"},     // of the scenarios with an outage
+	"CHAOS_KILLS":    {"24", "500"},  // in Witnesses
+	"CHAOS_MIX":      {"60", "3600"}, // seconds
+	"CHAOS_TRUTH":    {"0", "3600"},  // seconds
+	"CHAOS_CARELESS": {"0", "3600"},  // seconds
 	"CHAOS_SEED":     {short: "1"},
 	"CHAOS_PROGRAM":  {short: "bin/journald"},
 	"CHAOS_WORKER":   {short: "bin/worker"},

@@ -20,8 +20,6 @@ func TestEachSectionHasATest(t *testing.T) {
 	require.NoError(t, yaml.UnmarshalStrict([]byte(readFiles(t, "testdata/sections.yaml")), &testsOf))
 	pages, err := filepath.Glob(root + "docs/*/*.md")
 	require.NoError(t, err)
-	// The examples of this page are recorded from a running server.
-	pages = slices.DeleteFunc(pages, func(file string) bool { return filepath.Base(file) == "http-routes.md" })
 
 	for _, file := range append(pages, root+"README.md") {
 		name := strings.TrimPrefix(strings.TrimPrefix(file, root), "docs/")

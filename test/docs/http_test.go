@@ -3,13 +3,10 @@
 package docs_test
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,31 +19,61 @@ import (
 
 const httpIntroduction = `# HTTP routes
 
-Each operation, with a request and the answer of a real server. Long answers are
-cut. JOURNALD_SERVER is the server's URL. [HTTP conventions](http-conventions.md) has the common
-rules and the errors, and [openapi.json](../../server/assets/openapi.json) the
-schemas. Names in paths are percent-encoded, and the status is 200 unless another is given.
+[openapi.json](../../server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
+these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
+
+With identities, a request needs [the right](../operations/security.md#roles) for the group and the component in its path.
+"Filtered" means that the answer has only what the sender may read, and "by event" that [each event](rights.md) is checked.
+The probes are public, although their verbose answer names the members of the cluster.
+
+| route | purpose | right |
+|---|---|---|
 `
 
 type operation struct {
-	Summary, Description string
-	Parameters           []parameter
-	Responses            map[string]struct{ Description string }
+	Summary     string
+	Right       string `json:"x-right"`
+	RequestBody struct {
+		Content map[string]struct{ Example json.RawMessage }
+	}
+
+	route string
 }
 
-type parameter struct{ Name, In, Description string }
-
-// example is an entry of testdata/requests.yaml.
-type example struct {
-	Before, Path, Query, Body, Options, Status, Note string
+// operations returns those of openapi.json, in the order of their paths.
+func operations(t *testing.T) (all []operation) {
+	var api struct {
+		Paths map[string]map[string]operation
+	}
+	require.NoError(t, json.Unmarshal([]byte(readFiles(t, root+"server/assets/openapi.json")), &api))
+	for _, path := range slices.Sorted(maps.Keys(api.Paths)) {
+		for _, method := range slices.Sorted(maps.Keys(api.Paths[path])) {
+			o := api.Paths[path][method]
+			o.route = strings.ToUpper(method) + " " + path
+			all = append(all, o)
+		}
+	}
+	return all
 }
 
 func TestGeneratedHTTP(t *testing.T) {
+	b := newReference("openapi.json", httpIntroduction)
+	for _, o := range operations(t) {
+		purpose, _, _ := strings.Cut(o.Summary+" ", ". ")
+		fmt.Fprintf(b, "| `%s` | %s. | %s |\n", o.route, purpose, o.Right)
+	}
+	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String())
+}
+
+// example is an entry of testdata/requests.yaml.
+type example struct {
+	Before, Path, Query, Options, Status string
+}
+
+func TestExampleRequestsSucceed(t *testing.T) {
 	s := newShell(t)
-	text, err := os.ReadFile("testdata/requests.yaml")
-	require.NoError(t, err)
 	var examples map[string]example
-	require.NoError(t, yaml.UnmarshalStrict(text, &examples))
+	require.NoError(t, yaml.UnmarshalStrict([]byte(readFiles(t, "testdata/requests.yaml")), &examples))
 
 	s.Env = append(s.Env, "JOURNALD_INSTANCE=journald-0", "USER=operator")
 	serve(s)
@@ -57,149 +84,26 @@ func TestGeneratedHTTP(t *testing.T) {
 		follow(s, "journald publish join demo incarnation=1 components=web candidate="+name)
 	}
 	s.Await("journald get events shop --kind policy", "… policy …")
-	var api struct {
-		Paths map[string]map[string]operation
-	}
-	require.NoError(t, json.Unmarshal([]byte(s.Run("curl -fsS $JOURNALD_SERVER/openapi.json")), &api))
-
-	b := newReference("openapi.json and test/docs/testdata/requests.yaml", httpIntroduction)
-	p := routePage{uses: map[parameter]int{}, firstRoute: map[string]string{}}
-	b.WriteString(p.commonParameters(api.Paths))
-	for _, path := range slices.Sorted(maps.Keys(api.Paths)) {
-		for _, method := range slices.Sorted(maps.Keys(api.Paths[path])) {
-			route := strings.ToUpper(method) + " " + path
-			fmt.Fprintf(b, "\n## %s\n\n%s\n%s", route, p.describe(route, api.Paths[path][method]), examples[route].run(t, s, route))
-			delete(examples, route)
-		}
+	for _, o := range operations(t) {
+		examples[o.route].run(t, s, o)
+		delete(examples, o.route)
 	}
 	require.Empty(t, examples, "these routes don't exist")
-	bodies := regexp.MustCompile("(?s)```text\n.*?```") // have times and random ids
-	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String(), bodies)
 }
 
-// routePage explains only once what several routes share.
-type routePage struct {
-	uses       map[parameter]int
-	firstRoute map[string]string // by its table of statuses
-}
-
-const parameterHead = "\n| parameter | in | meaning |\n|---|---|---|\n"
-
-func (p parameter) row() string {
-	if p.In == "path" && (p.Description == "" || p.Description == "Percent-encoded name.") {
-		return ""
-	}
-	return fmt.Sprintf("| %#q | %s | %s |\n", p.Name, p.In, p.Description)
-}
-
-func (p routePage) isCommon(param parameter) bool { return param.In == "query" && p.uses[param] > 3 }
-
-// commonParameters counts the uses of each parameter, and returns the section with the common ones.
-func (p routePage) commonParameters(paths map[string]map[string]operation) string {
-	rows := map[string]bool{}
-	for _, methods := range paths {
-		for _, o := range methods {
-			for _, param := range o.Parameters {
-				p.uses[param]++
-				if p.isCommon(param) {
-					rows[param.row()] = true
-				}
-			}
-		}
-	}
-	return "\n## Common parameters\n" + parameterHead + strings.Join(slices.Sorted(maps.Keys(rows)), "")
-}
-
-func (p routePage) describe(route string, o operation) string {
-	text := strings.TrimSpace(o.Summary+" "+o.Description) + "\n"
-	if strings.HasPrefix(route, "OPTIONS ") { // its summary refers to GET
-		return text
-	}
-	var common []string
-	var rows strings.Builder
-	for _, param := range o.Parameters {
-		if p.isCommon(param) {
-			common = append(common, "`"+param.Name+"`")
-		} else {
-			rows.WriteString(param.row())
-		}
-	}
-	if rows.Len() > 0 {
-		text += parameterHead + rows.String()
-	}
-	if len(common) > 0 {
-		text += "\n[Common parameters](#common-parameters): " + strings.Join(common, ", ") + ".\n"
-	}
-	return text + p.statuses(route, o)
-}
-
-func (p routePage) statuses(route string, o operation) string {
-	delete(o.Responses, "default")
-	if _, ok := o.Responses["200"]; ok && len(o.Responses) == 1 {
-		return ""
-	}
-	var b strings.Builder
-	b.WriteString("\n| status | meaning |\n|---|---|\n")
-	for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
-		fmt.Fprintf(&b, "| %s | %s |\n", status, o.Responses[status].Description)
-	}
-	if first, ok := p.firstRoute[b.String()]; ok {
-		anchor := strings.NewReplacer(" ", "-", "/", "", "{", "", "}", "").Replace(strings.ToLower(first))
-		return fmt.Sprintf("\nThe statuses are those of [%s](#%s).\n", first, anchor)
-	}
-	p.firstRoute[b.String()] = route
-	return b.String()
-}
-
-func (e example) command(route string) string {
-	method, path, _ := strings.Cut(route, " ")
+func (e example) run(t *testing.T, s *docpage.Shell, o operation) {
+	method, path, _ := strings.Cut(o.route, " ")
 	path = strings.NewReplacer("{group}", "demo", "{component}", "web", "{candidate}", "web-1", "{sequence}", "2").
 		Replace(cmp.Or(e.Path, path))
-	command := strings.TrimSpace("curl -s " + e.Options)
-	if method != "GET" {
-		command += " -X " + method
+	command := fmt.Sprintf(`curl -s -D headers %s -X %s "$JOURNALD_SERVER%s%s"`, e.Options, method, path, e.Query)
+	if body := o.RequestBody.Content["application/json"].Example; body != nil {
+		s.Write("body.json", string(body))
+		command += " -d @body.json"
 	}
-	command += ` "$JOURNALD_SERVER` + path + e.Query + `"`
-	if e.Body != "" {
-		command += " \\\n  -d '" + e.Body + "'"
+	if strings.HasSuffix(path, "/watch") { // a stream has no end
+		command = "exec 3< <(exec " + command + "); sed '/^data:/q' <&3; kill $!"
 	}
-	return command
-}
-
-// run sends the request, and returns it with its answer.
-func (e example) run(t *testing.T, s *docpage.Shell, route string) string {
-	command := e.command(route)
-	script := e.Before + "\n" + command + " -D headers"
-	if strings.HasSuffix(route, "/watch") { // a stream has no end
-		script = "exec 3< <(exec " + command + " -D headers); sed '/^data:/q' <&3; kill $!"
-	}
-	body := s.Run(script)
+	answer := s.Run(e.Before + "\n" + command)
 	status := strings.Fields(s.Run("cat headers"))[1]
-	require.Regexp(t, cmp.Or(e.Status, "20."), status, "%s needs an entry in testdata/requests.yaml: %s", route, body)
-	text := fmt.Sprintf("```sh\n%s\n```\n", command)
-	if status != "200" {
-		text += "\nStatus " + strings.TrimSpace(status+". "+e.Note) + "\n"
-	}
-	if body != "" && e.Note == "" { // a note says what the error would
-		text += "\n```text\n" + excerpt(body) + "\n```\n"
-	}
-	return text
-}
-
-func excerpt(body string) string {
-	const maxLines, maxWidth = 16, 100
-	var indented bytes.Buffer
-	if json.Indent(&indented, []byte(body), "", "  ") == nil {
-		body = indented.String()
-	}
-	lines := strings.Split(strings.TrimSpace(body), "\n")
-	if len(lines) > maxLines {
-		lines = append(lines[:maxLines], "…")
-	}
-	for i, line := range lines {
-		if runes := []rune(line); len(runes) > maxWidth {
-			lines[i] = string(runes[:maxWidth]) + "…"
-		}
-	}
-	return strings.Join(lines, "\n")
+	require.Regexp(t, cmp.Or(e.Status, "20."), status, "%s needs an entry in testdata/requests.yaml: %s", o.route, answer)
 }

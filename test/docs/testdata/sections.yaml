@@ -146,7 +146,7 @@ reference/history.md:
   Incidents as scenarios: [test/docs.TestHistory]
 reference/http-conventions.md:
   Events: [test/integrations/clients.TestExamples]
-  Orders: [test/integrations/clients.TestExamples]
+  Operator commands: [test/integrations/clients.TestExamples]
 reference/nats.md:
   Servers of your own: [test/docs.TestSecurity]
 reference/run.md:
