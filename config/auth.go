@@ -15,20 +15,19 @@ const (
 
 // OIDCAuth accepts the ID tokens of an OpenID Connect provider.
 type OIDCAuth struct {
-	// Issuer is the URL of the provider. If it is empty, journald accepts
-	// no such tokens.
+	// Issuer is the provider's URL. If it is empty, OIDC tokens are refused.
 	Issuer      string `json:"issuer"`
-	Audience    string `json:"audience"`    // journald's client ID
+	Audience    string `json:"audience"`    // the client ID of journald
 	NameClaim   string `json:"nameClaim"`   // claim for oidc:NAME
 	GroupsClaim string `json:"groupsClaim"` // claim for oidc-group:NAME
-	CA          string `json:"ca"`          // PEM file; empty: the CAs of the system
+	CA          string `json:"ca"`          // PEM file that verifies the provider. Default: the system's CAs
 
 	// Clients are other applications at the provider that may get tokens for
 	// journald. A name may end with `*`.
 	Clients []string `json:"clients"`
 
-	// Redirect is the URL of /auth/callback as browsers reach it, with the path
-	// of a proxy. If it is empty, the page has no sign-in.
+	// Redirect is the URL of /auth/callback as browsers reach it, including a proxy's
+	// path. If it is empty, the web page has no sign-in.
 	Redirect string `json:"redirect"`
 	// ClientSecretFile is the path of the client's secret. A public client
 	// has none.

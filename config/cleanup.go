@@ -8,7 +8,7 @@ import (
 
 // Cleanup deletes the Leases, ConfigMaps and znodes that journald has created for a forgotten election or a finished Flink job.
 type Cleanup struct {
-	// After is the time for which the objects of a forgotten election or a finished Flink job stay, at least 1m, or 0 to keep them.
+	// After is the delay before the objects of a forgotten election or a finished Flink job are deleted. At least 1m, or 0 for never.
 	After policy.Duration `json:"after"`
 }
 

@@ -120,7 +120,7 @@ type TLS struct {
 type ServerTLS struct {
 	Cert string `json:"cert"`
 	Key  string `json:"key"`
-	// ClientCA verifies the certificates of clients, which are optional.
+	// ClientCA is the PEM file that verifies client certificates. Clients need not send one.
 	ClientCA string `json:"clientCA"`
 }
 
@@ -139,13 +139,12 @@ type Auth struct {
 
 // KubernetesAuth accepts the tokens of service accounts.
 type KubernetesAuth struct {
-	// Audience must be in the token. If it is empty, journald accepts no
-	// such tokens.
+	// Audience is the audience that service account tokens must have. If it is empty, they are refused.
 	Audience string `json:"audience"`
 	// Verify is VerifyByReview or VerifyByKeys.
 	Verify string `json:"verify"`
-	// Issuers are further values of the API server's --service-account-issuer,
-	// after the first and separated by commas. Only `verify: keys` needs them.
+	// Issuers are the API server's --service-account-issuer values after the first,
+	// separated by commas. Only `verify: keys` needs them.
 	Issuers string `json:"issuers"`
 }
 

@@ -28,11 +28,11 @@ const (
 
 // Notifications tell other systems of changes of leader and of alerts.
 type Notifications struct {
-	// Link is the URL of the web page as readers reach it. The default is made
-	// from the address on which journald listens.
+	// Link is the URL of the web page as readers reach it. The default is derived
+	// from `listen`.
 	Link string `json:"link"`
-	// GroupWait is the time without further news after which a message is sent.
-	// No news waits for more than ten times as long.
+	// GroupWait is the quiet time after which the collected changes are sent as one message.
+	// A change waits at most ten times as long.
 	GroupWait policy.Duration `json:"groupWait"`
 	// Timeout is the time in which a receiver must answer.
 	Timeout   policy.Duration `json:"timeout"`
@@ -47,7 +47,7 @@ type Receiver struct {
 	Kind string `json:"kind"`
 	// URL is the address to which messages are posted.
 	URL string `json:"url"`
-	// URLFile is the path of a file with the URL, if that is a secret.
+	// URLFile is the path of a file with the URL, if the URL is secret.
 	URLFile string `json:"urlFile"`
 	// SecretFile is the path of a file with the key that signs a webhook's
 	// messages, in base64.
@@ -55,9 +55,9 @@ type Receiver struct {
 	// TokenFile is the path of a file with a bearer token for the receiver.
 	TokenFile string `json:"tokenFile"`
 	TLS       TLS    `json:"tls"`
-	// Namespace is the one in which the kind `kubernetes` creates its Events.
+	// Namespace is the namespace for the Events of a `kubernetes` receiver.
 	Namespace string `json:"namespace"`
-	// Groups are the groups of which it is told. A name may end with `*`.
+	// Groups are the groups to notify about. A name may end with `*`.
 	// Default: all.
 	Groups []string `json:"groups"`
 	// Events are any of `leader` and `alert`. Default: both, but only `alert` for

@@ -14,8 +14,8 @@ import (
 // Observe selects external systems that hold their own elections. journald
 // discovers these elections and records their leaders without taking part.
 type Observe struct {
-	// Sources are the names of the systems, such as kubernetes. Those with
-	// settings below are observed too.
+	// Sources are the systems to observe, such as kubernetes. A system with
+	// settings below is observed too.
 	Sources    []string          `json:"sources"`
 	Kubernetes ObserveKubernetes `json:"kubernetes"`
 	Etcd       ObserveStore      `json:"etcd"`
@@ -34,7 +34,7 @@ type ObserveKubernetes struct {
 
 // ObserveStore selects the elections below a prefix in etcd or Consul.
 type ObserveStore struct {
-	Servers []string `json:"servers"` // URLs; default: the usual port of this host
+	Servers []string `json:"servers"` // server URLs. Default: the usual port on localhost
 
 	// Credentials is the path of a file with user:password for etcd, or with
 	// the token for Consul.

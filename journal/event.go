@@ -73,7 +73,7 @@ type Target struct {
 	Path      string `json:"path,omitzero"`      // ZooKeeper
 
 	// Components limits the target to these components. If it is empty, the
-	// target shows all of them.
+	// target publishes all components.
 	Components []string `json:"components,omitempty"`
 
 	// Guarded is set if another system writes the entries, and journald

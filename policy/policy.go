@@ -109,8 +109,8 @@ type Health struct {
 	// StaleAfter is the time without a heartbeat or health report after
 	// which a candidate is silent.
 	StaleAfter Duration `json:"staleAfter"`
-	// HoldDown is the time after a yield during which a candidate can't be
-	// elected.
+	// HoldDown is the cooldown after a yield, during which other candidates
+	// are preferred.
 	HoldDown Duration `json:"holdDown"`
 	// MaxYields is the maximum number of yields for health reasons per
 	// component within Window.
@@ -124,9 +124,9 @@ type Health struct {
 type Lease struct {
 	Duration      Duration `json:"duration"` // time from a renewal to the expiry
 	RenewEvery    Duration `json:"renewEvery"`
-	ReleaseWithin Duration `json:"releaseWithin"` // maximum time from an order to yield to the holder's release
+	ReleaseWithin Duration `json:"releaseWithin"` // time that a leader gets to stop after a yield
 
-	// LockDelay is the time from a leader's crash or failure to the next grant, in which its last requests can arrive.
+	// LockDelay is the delay of the next grant after a leader's crash or failure, so that its last requests arrive first.
 	LockDelay Duration `json:"lockDelay,omitzero"`
 }
 

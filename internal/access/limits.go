@@ -18,16 +18,16 @@ type Limit struct {
 	// To lists the names of identities, as in a [Rule].
 	To []string `json:"to"`
 
-	Requests      int `json:"requests"`      // requests a second
-	Events        int `json:"events"`        // events a second
-	NewComponents int `json:"newComponents"` // new components a second
-	Watchers      int `json:"watchers"`      // streams at the same time
+	Requests      int `json:"requests"`      // requests per second
+	Events        int `json:"events"`        // events per second
+	NewComponents int `json:"newComponents"` // new components per second
+	Watchers      int `json:"watchers"`      // concurrent streams
 
-	// Bytes is the size of the events and orders of a second. It also bounds
-	// one request, but not below 1 MiB.
+	// Bytes is the volume of events and commands per second. It also limits
+	// the size of a request, but never below 1 MiB.
 	Bytes size.Bytes `json:"bytes"`
-	// ReadBytes is the size of the stored records that are read in a second, for
-	// pages, exports and answers about the past. Further reads wait.
+	// ReadBytes is the volume of stored records read per second, for
+	// listings, exports and queries about the past. Further reads wait.
 	ReadBytes size.Bytes `json:"readBytes"`
 }
 

@@ -118,7 +118,7 @@ func New(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error
 		pushDuration: newTargetHistogram("push_duration_seconds",
 			"Duration of one attempt to write a target.", buckets),
 		publishLag: newTargetHistogram("publish_lag_seconds",
-			"Time from storing a new leader in the journal until the target showed it.", buckets),
+			"Time from storing a new leader in the journal until the target published it.", buckets),
 		requests: newRequestMetrics(buckets),
 		endedTerms: newCounterVec("terms_total", "Terms that have ended, by reason.",
 			"group", "component", "reason"),

@@ -103,7 +103,7 @@ func electionMetrics() []stateMetric {
 			collectEpochs, "group", "component"),
 		{
 			desc: newDesc("leaderless_seconds_total",
-				"Time without a leader although one was wanted.", "group", "component"),
+				"Time in which an expected leader was missing.", "group", "component"),
 			kind:    prometheus.CounterValue,
 			collect: collectLeaderless,
 		},
@@ -111,8 +111,8 @@ func electionMetrics() []stateMetric {
 			"Health of a joined candidate: 1 if its checks pass, 0 if they fail, -1 if unknown.",
 			collectHealth, "group", "candidate"),
 		stateGauge("alerts_active",
-			"1 for each active alert. The labels other have the number of alerts "+
-				"of components without series of their own.",
+			"1 for each active alert. Components beyond metrics.maxSeries "+
+				"are counted under the label value other.",
 			collectAlerts, "name", "group", "component"),
 	}
 }

@@ -55,7 +55,7 @@ func statusMetrics() []stateMetric {
 					send(time.Duration(*a.Lag).Seconds())
 				}
 			}),
-		stateGauge("archive_failing", "1 if the archive is unreachable or damaged, or retention can't cut, else 0.",
+		stateGauge("archive_failing", "1 if the archive is unreachable or damaged, or retention can't truncate, else 0.",
 			func(s *scrape, send sendSampleFunc) {
 				if a := s.report.Archive; a != nil {
 					send(boolToFloat(a.Fault != ""))

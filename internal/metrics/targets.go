@@ -27,19 +27,19 @@ func newTargetCollector() *targetCollector {
 		state: newDesc("target_state",
 			"Number of components for which the target is in this state.", "group", "target", "state"),
 		pushedSequence: newDesc("target_shown_sequence",
-			"Newest intent that was written to the target, as its sequence in the journal.",
+			"Journal sequence of the newest leader change written to the target.",
 			"group", "target"),
 		revision: newDesc("target_revision",
 			"Newest revision at which the target was written or observed, in the backend's numbering.",
 			"group", "target"),
-		drift: newDesc("target_drift_total", "Changes of the target by others than journald.",
+		drift: newDesc("target_drift_total", "Changes to the target not made by journald.",
 			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Attempts to write the newest intent while the target is out of sync; "+
+			"Attempts to write the current leader while the target is out of sync; "+
 				"the highest number of any component.",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
-			"Time of the last failed attempt to write an intent that the target does not show yet, "+
+			"Time of the last failed attempt to write a change that the target still lacks, "+
 				"for any component; 0 if there is none.",
 			"group", "target"),
 		outOfSync: newDesc("target_out_of_sync_seconds",

@@ -22,9 +22,9 @@ const httpIntroduction = `# HTTP routes
 [openapi.json](../../server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
 these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
 
-With identities, a request needs [the right](../operations/security.md#roles) for the group and the component in its path.
-"Filtered" means that the answer has only what the sender may read, and "by event" that [each event](rights.md) is checked.
-The probes are public, although their verbose answer names the members of the cluster.
+With access control on, a request needs [the right](../operations/security.md#roles) for the group and the component in its path.
+"Filtered" means that the answer has only what the sender may read. "By event" means that [each event](rights.md) is checked.
+The health probes are public, although their verbose answer names the cluster's members.
 
 | route | purpose | right |
 |---|---|---|

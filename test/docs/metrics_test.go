@@ -21,9 +21,9 @@ import (
 
 const metricsIntroduction = `# Metrics
 
-Each instance serves these at /metrics, beside those of Go and of the process, and the
-[alert rules](alerts.md) build on them. Only as many components and targets as
-[metrics.maxSeries](configuration.md#general) allows have series of their own. The rest
+Each instance serves these metrics at /metrics, beside the Go and process metrics. The
+[alert rules](alerts.md) build on them. [metrics.maxSeries](configuration.md#general)
+limits how many components and targets get their own series. The rest
 are left out, or summed up under the label value "other".
 
 | name | type | labels | meaning |
