@@ -33,7 +33,7 @@ test-adapters: ### test the adapters on a real kube-apiserver and ZooKeeper, wit
 	$(GOTEST) -tags servers ./adapters/k8s ./adapters/zk
 
 # The packages that have tests with the tag long.
-LONG = $(sort $(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=bin '^//go:build \(?long' .)))
+LONG = $(sort $(dir $(shell grep -rlE --include='*_test.go' --exclude-dir=bin '^//go:build .?long' .)))
 
 # The last three lines have the tests that docs/reference/guarantees.md cites, and an upgrade.
 .PHONY: gate
