@@ -19,56 +19,57 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
           description: >-
-            A leader is expected, but none works, or each fails soon after its start. `journald check {{ $labels.group }}` has the
-            cause and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }}
-            --reason ...` ends the election.
+            A leader is expected, but none works, or each new leader soon fails. `journald check {{ $labels.group }}` has the cause
+            and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }} --reason
+            ...` ends the election.
       - alert: LeaderUnknown
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnknown"})'
         labels: {severity: critical}
         annotations:
           summary: "No leader of {{ $labels.group }}{{ with $labels.component }}/{{ . }}{{ end }} is known to work"
           description: >-
-            An observer can't read its store, which usually takes the leaders with it, or the keys there can't tell.
-            `journald check {{ $labels.group }}` names the elections, and `journald status` has the observer's error.
+            An observer can't read its store, or the keys there don't prove that a leader works. When a store is down, its leaders
+            usually stop too. `journald check {{ $labels.group }}` names the elections, and `journald status` has the observer's
+            error.
       - alert: LockAbandoned
         expr: 'max without (name) (journald:alerts_open{name="LockAbandoned"})'
         labels: {severity: warning}
         annotations:
-          summary: "The lock of {{ $labels.group }}/{{ $labels.component }} lapsed long ago"
+          summary: "The lock of {{ $labels.group }}/{{ $labels.component }} expired long ago"
           description: >-
-            It had lapsed long before journald's first look, and nobody has taken it since. Start its service again. If
-            the service is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
+            It had expired long before journald first saw it, and nobody has taken it since. Start its service again. If the service
+            is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
       - alert: ElectionConflict
         expr: 'max without (name) (journald:alerts_open{name="ElectionConflict"})'
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} can't be recorded"
           description: >-
-            An observer has found this lock in a group where journald elects, so its holder is not published. Move the
-            managed components, such as those of `journald run`, to another group, and set `election: external` for this one.
+            An observer has found this lock in a group where journald elects, so its holder is not published. Move the managed
+            components, such as those of `journald run`, to another group, and set `election: external` for this group.
       - alert: RunFailed
         expr: 'max without (name) (journald:alerts_open{name="RunFailed"})'
         labels: {severity: critical}
         annotations:
           summary: "The job {{ $labels.group }}/{{ $labels.component }} has not done its work"
           description: >-
-            A run has failed or hangs, its ticks get no run, or a success is overdue. `journald check {{ $labels.group }}` has
-            the cause and the next command. The next successful run ends the alert.
+            A run has failed or hangs, scheduled runs keep failing to start, or a success is overdue. `journald check
+            {{ $labels.group }}` has the cause and the next command. The next successful run ends the alert.
       - alert: CandidateFailing
         expr: 'max without (name) (journald:alerts_open{name="CandidateFailing"})'
         labels: {severity: warning}
         annotations:
           summary: "The terms of a candidate in {{ $labels.group }} keep failing"
           description: >-
-            It is in a cooldown whatever its checks say, and leads only as a trial or if nobody else can. `journald check
-            {{ $labels.group }}` names it and its error.
+            The candidate is passed over until its cooldown ends, even if its checks pass, unless nobody else can lead. `journald
+            check {{ $labels.group }}` names it and its error.
       - alert: GrantedUnconfirmed
         expr: 'max without (name) (journald:alerts_open{name="GrantedUnconfirmed"})'
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
           description: >-
-            It was granted the term, but the targets still show the previous leader. Check the holder's log. `journald
+            It was granted the term, but the targets still publish the previous leader. Check the new leader's log. `journald
             transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
       - alert: TwoHolders
         expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
@@ -84,35 +85,35 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
           description: >-
-            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{
-            $labels.component }}` names both holders. Make sure that the older one has stopped.
+            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{ $labels.component }}`
+            names both holders. Make sure that the older holder has stopped.
       - alert: LeaderFlapping
         expr: 'max without (name) (journald:alerts_open{name="LeaderFlapping"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} changes its leader too often"
           description: >-
-            More terms than the policy allows began within its window. `journald history {{ $labels.group }}/{{
-            $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...` suspends
-            elections and yields by journald.
+            More terms began within `health.window` than `flapping` allows. `journald history
+            {{ $labels.group }}/{{ $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...`
+            suspends journald's elections and yields.
       - alert: PublishedDrift
         expr: 'max without (name) (journald:alerts_open{name="PublishedDrift"})'
         labels: {severity: warning}
         annotations:
-          summary: "A target does not show the leader of {{ $labels.group }}/{{ $labels.component }}"
+          summary: "A target does not publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target has been wrong or unknown for a minute, or others keep changing it. `journald diff {{ $labels.group
-            }}` compares its content with the journal.
+            The target has been wrong or unreadable for a minute, or others keep changing it. `journald diff {{ $labels.group }}`
+            compares its content with the journal.
       - alert: LeaderUnpublished
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnpublished"})'
         labels: {severity: critical}
         annotations:
           summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            A JobManager holds the lock and renews it, but has not confirmed this component (FLINK-40114). Clients find
-            no leader, and Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder,
-            set onErase: reelect, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component
-            }}` shows the holder of the lock, and since when there is no leader.
+            A JobManager keeps renewing the lock, but has not confirmed this component (FLINK-40114). Clients find no leader, and
+            Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder, set `onErase: reelect`, or
+            restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component }}` shows the lock's holder, and
+            when the leader disappeared.
       - alert: OrderDropped
         expr: 'max without (name) (journald:alerts_open{name="OrderDropped"})'
         labels: {severity: warning}
@@ -127,8 +128,8 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was told to step down and still leads"
           description: >-
-            The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or
-            replace the order with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
+            The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or replace the
+            pending yield with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
       - alert: JournalHole
         expr: (journald_applied_sequence offset 1m) > journald_log_last_sequence or resets(journald_log_last_sequence[15m]) > 0
         for: 1m
@@ -136,10 +137,10 @@ groups:
         annotations:
           summary: "The journal has lost records"
           description: >-
-            {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest
-            sequence fell: the storage lost acknowledged writes, or was reset to an older state. Stop relying on the
-            elections of this journal, and restore it. If a record is missing in the middle, or differs from its checkpoint,
-            the process ends, and its log names the sequence. `journald verify` lists all other faults.
+            {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest sequence fell. The
+            storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's elections, and restore
+            the journal. If a record is missing in the middle, or differs from its checkpoint, journald exits and logs the sequence.
+            `journald verify` lists all other faults.
       - alert: SealingStalled
         expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
         for: 5m
@@ -147,18 +148,17 @@ groups:
         annotations:
           summary: "The journal grows and gets no checkpoint"
           description: >-
-            The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. Normally one follows
-            within a minute of a new record. Until then a change of the new records would not be detected. The log of
-            the active instance has the reason.
+            The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. A record normally gets a checkpoint
+            within a minute. Until then, tampering with it would go undetected. The active instance's log has the reason.
       - alert: RecordParked
         expr: 'delta(journald_parked_records[1d]) > 0'
         labels: {severity: warning}
         annotations:
           summary: "The journal contains a record that can't be read"
           description: >-
-            The record is kept and has no effect, so the leaders shown may differ from its writer's intention.
-            /readyz?verbose on {{ $labels.instance }} names the newest such record. If a newer journald wrote it,
-            upgrade this one. Otherwise it was published directly on NATS; the API would have refused it.
+            The record is kept and has no effect, so journald may report the wrong leaders. /readyz?verbose on
+            {{ $labels.instance }} names the newest such record. If a newer journald wrote it, upgrade this instance. Otherwise it
+            was published directly on NATS, since the API would have refused it.
       - alert: ProjectorStale
         expr: >-
           journald:down
@@ -169,24 +169,24 @@ groups:
         annotations:
           summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
           description: >-
-            No instance is active, or one has applied no record for 30 s although there are new ones. `journald status` and
-            `/readyz?verbose` of each instance have the reason. An installation that is no longer scraped raises this
-            alert for a day, and for good if it was the only one.
+            No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and
+            `/readyz?verbose` of each instance have the reason. If Prometheus stops scraping an installation, this alert fires for a
+            day, or indefinitely if no other installation is scraped.
       - alert: NoSuccessor
         expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and nobody has followed"
+          summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
           description: >-
-            Unless the service was uninstalled, check why it does not start. Once `journald finish-upgrade` has been run,
-            such a stop pages as NoLeader instead.
+            Unless the service was uninstalled, check why it does not start. After `journald finish-upgrade`, such a stop raises the
+            critical alert NoLeader instead.
       - alert: LeaderUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
         annotations:
-          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks and stays"
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks but still leads"
           description: >-
-            A pause, a forced transfer or an ignored yield keeps it in office. `journald check {{ $labels.group }}` names the
+            A pause, a forced transfer or an ignored yield prevents the failover. `journald check {{ $labels.group }}` names the
             failing check and the next command.
       - alert: StandbyUnfit
         expr: 'max without (name) (journald:alerts_open{name="StandbyUnfit"})'
@@ -209,8 +209,8 @@ groups:
         annotations:
           summary: "All agents of {{ $labels.group }} are silent"
           description: >-
-            All stopped reporting within one staleAfter, which points to a common cause such as the network or the
-            connection to the journal. journald moves no leader for it.
+            All stopped reporting within `health.staleAfter` of each other, which suggests a common cause such as the network. So
+            journald replaces no silent leader.
       - alert: LeaderSilent
         expr: 'max without (name) (journald:alerts_open{name="LeaderSilent"})'
         labels: {severity: critical}
@@ -225,16 +225,15 @@ groups:
         annotations:
           summary: "The agent of {{ $labels.group }}/{{ $labels.component }}'s leader is silent"
           description: >-
-            The leader is seen to hold its lock, but its health is unknown. Check its agent.
+            The leader still holds its lock, but its health is unknown. Check its agent.
       - alert: TargetFailing
         expr: 'max without (name) (journald:alerts_open{name="TargetFailing"})'
         labels: {severity: critical}
         annotations:
-          summary: "A target fails to show the leader of {{ $labels.group }}/{{ $labels.component }}"
+          summary: "A target fails to publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            It refuses writes, as without a permission or if another journal owns it, or it has shown a former leader
-            for a minute. `journald describe {{ $labels.group }}/{{
-            $labels.component }}` has the cause.
+            The target has published a former leader for a minute, or refuses writes. A permission may be missing, or another
+            journal may own it. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
       - alert: SoleUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
         labels: {severity: critical}
@@ -250,16 +249,15 @@ groups:
         annotations:
           summary: "The journal is 80 % full"
           description: >-
-            From 95 % on the API accepts no health reports, from 99 % on no new leader can be elected. Raise nats.maxBytes,
-            and restart.
+            At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. Raise nats.maxBytes, and restart.
       - alert: JournalFull
         expr: max without (instance, pod) (journald_log_bytes) + 1024 >= 0.99 * max without (instance, pod) (journald_log_max_bytes > 0)
         labels: {severity: critical}
         annotations:
           summary: "The journal is full and refuses changes of leadership"
           description: >-
-            Leaders go on, but none can be replaced, and the alerts about components may be missing because they can't
-            be stored. Raise nats.maxBytes, and restart the instances one at a time.
+            Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. Raise
+            nats.maxBytes, and restart the instances one at a time.
       - alert: MemberAway
         expr: min without (instance, pod) (journald_member_reachable) == 0
         for: 2m
@@ -267,10 +265,10 @@ groups:
         annotations:
           summary: "The member {{ $labels.member }} is unreachable"
           description: >-
-            At least one instance does not hear it, so the next failure may cost the majority. Start it again, or repair
-            the network. If its machine is lost, take it out with `journald member remove
-            {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}` and start a new one.
-            `journald status` shows whom each instance hears.
+            At least one instance can't reach it, so the next failure may cost the majority. Start it again, or repair the network.
+            If its machine is lost, remove it with `journald member remove
+            {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}` and start a new member. `journald status`
+            shows which members each instance reaches.
       - alert: CopiesMissing
         expr: min without (instance, pod) (journald_copies_reachable - journald_copies_wanted) < 0
         for: 5m
@@ -287,8 +285,8 @@ groups:
         annotations:
           summary: "The copy of {{ $labels.stream }} on {{ $labels.server }} does not keep up"
           description: >-
-            It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large
-            journal. Otherwise check the disk and the network of this server, and restart no other one meanwhile.
+            It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large journal. Otherwise
+            check the disk and the network of this server, and restart no other server meanwhile.
       - alert: StreamLeaderless
         expr: max without (instance, pod) (journald_stream_has_leader) unless on (cluster, namespace, job, stream) journald_stream_has_leader > 0
         for: 1m
@@ -296,17 +294,16 @@ groups:
         annotations:
           summary: "No NATS server leads {{ $labels.stream }}"
           description: >-
-            Nothing can be written to it until a majority of the servers with its copies run and reach each other.
-            `journald status` shows which members are unreachable.
+            The stream accepts no writes until a majority of its servers can reach each other. `journald status` shows which members
+            are unreachable.
       - alert: LeasesNotRenewable
         expr: max without (instance, pod) (journald_leases_renewable) unless on (cluster, namespace, job) journald_leases_renewable > 0
         labels: {severity: critical}
         annotations:
           summary: "No lease can be renewed"
           description: >-
-            No instance has been able to write a heartbeat for 20 s, which is longer than an election of NATS takes.
-            The leaders of managed elections stop. Bring back a majority of the NATS servers; `journald status` shows
-            which members are unreachable.
+            No instance has been able to write a heartbeat for 20 s, longer than a NATS election takes. The leaders of managed
+            elections stop. Bring back a majority of the NATS servers; `journald status` shows which members are unreachable.
       - alert: NotObserved
         expr: >-
           max without (name) (journald:alerts_open{name="NotObserved"})
@@ -316,8 +313,8 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            These elections expect no leader, or have critical alerts of their own. Check the observed system, and
-            journald's credentials and rights in it. `journald status` has the error.
+            This is only a warning, because these elections expect no leader or already have critical alerts. Check the observed
+            system, and journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0
         for: 2m
@@ -334,8 +331,8 @@ groups:
         annotations:
           summary: "The receiver {{ $labels.receiver }} does not accept notifications"
           description: >-
-            Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause,
-            and `journald notify test` tries it.
+            Its notifications wait in the journal, and are sent when it works again. `journald status` has the cause, and `journald
+            notify test` sends a test message.
       - alert: ArchiveBehind
         expr: min without (instance, pod) (journald_archive_lag_seconds) unless on (cluster, namespace, job) journald_archive_lag_seconds <= 60
         for: 1m
