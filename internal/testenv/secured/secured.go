@@ -155,10 +155,10 @@ func (j *Journal) Run(args ...string) string {
 // fails, so the one that it uses is among them, and so is the active one.
 func (j *Journal) WithoutEachMember(do func()) {
 	j.tb.Helper()
-	killedActive := false
-	for i := range j.members {
+	first := j.awaitActive() // later, the active member may change by itself
+	for n := range j.members {
+		i := (first + n) % len(j.members)
 		wasActive := j.awaitActive() == i
-		killedActive = killedActive || wasActive
 		killed := time.Now()
 		j.Kill(i)
 		j.awaitActive()
@@ -168,7 +168,6 @@ func (j *Journal) WithoutEachMember(do func()) {
 		j.Restart(i)
 	}
 	j.awaitActive()
-	require.True(j.tb, killedActive, "the active member has changed by itself")
 }
 
 // awaitActive returns the active member, as soon as the members that run have

@@ -31,7 +31,7 @@ func TestReleasedAgentsHearOfAFailoverAfterMutesAndNotes(t *testing.T) {
 			s.must("pause", "shop", "--reason", "test")
 			s.agents[len(s.agents)-2].Kill()
 			s.awaitRecord("watch", "has been silent")
-			s.awaitRecord("watch", `"vacant":"lapsed"`)
+			s.awaitRecord("watch", "nobody led from")
 			s.awaitRecord("alert", "LeaderSilent")
 			s.must("unmute", "shop")
 			s.must("unmute", "shop/web")
