@@ -48,6 +48,15 @@ func (p *peers) bridge(group []string) string {
 	return ""
 }
 
+// isBridge reports whether a member of a group misses another one that this member hears.
+func (p *peers) isBridge(group []string) bool {
+	present := slices.DeleteFunc(slices.Clone(group), p.suspects)
+	return slices.ContainsFunc(present, func(id string) bool {
+		hears := p.heardBy(id)
+		return len(hears) > 0 && slices.ContainsFunc(present, func(other string) bool { return !slices.Contains(hears, other) })
+	})
+}
+
 // mayPush reports whether this member may start the election of a group. The end of a cut link can't
 // hear a leader at the other end, and so takes the bridge's word for it that there is none.
 func (p *peers) mayPush(name string, group []string) bool {

@@ -11,25 +11,27 @@ import (
 
 func TestBridgeHearsAllThatAreAlive(t *testing.T) {
 	for name, c := range map[string]struct {
-		group string
-		hears map[string]string // of the members that a hears, itself included
-		want  string
+		group    string
+		hears    map[string]string // of the members that a hears, itself included
+		want     string
+		isBridge bool // a itself, for any two others
 	}{
-		"all is well":                 {"abc", map[string]string{"a": "abc", "b": "abc", "c": "abc"}, ""},
-		"c is dead":                   {"abc", map[string]string{"a": "ab", "b": "ab"}, ""},
-		"a is alone":                  {"abc", map[string]string{"a": "a"}, ""},
-		"its link to c is cut":        {"abc", map[string]string{"a": "ab", "b": "abc"}, "b"},
-		"it is the bridge":            {"abc", map[string]string{"a": "abc", "b": "ab", "c": "ac"}, ""},
-		"b runs an earlier release":   {"abc", map[string]string{"a": "ab", "b": ""}, ""},
-		"c has no copy of the stream": {"ab", map[string]string{"a": "ab", "b": "abc"}, ""},
-		"both ends choose the same":   {"edcba", map[string]string{"a": "abcd", "b": "abd", "c": "abcde", "d": "abcde"}, "c"},
-		"nobody hears all":            {"abcde", map[string]string{"a": "abc", "b": "abcd", "c": "abce"}, ""},
+		"all is well":                 {"abc", map[string]string{"a": "abc", "b": "abc", "c": "abc"}, "", false},
+		"c is dead":                   {"abc", map[string]string{"a": "ab", "b": "ab"}, "", false},
+		"a is alone":                  {"abc", map[string]string{"a": "a"}, "", false},
+		"its link to c is cut":        {"abc", map[string]string{"a": "ab", "b": "abc"}, "b", false},
+		"it is the bridge":            {"abc", map[string]string{"a": "abc", "b": "ab", "c": "ac"}, "", true},
+		"b runs an earlier release":   {"abc", map[string]string{"a": "ab", "b": ""}, "", false},
+		"c has no copy of the stream": {"ab", map[string]string{"a": "ab", "b": "abc"}, "", false},
+		"both ends choose the same":   {"edcba", map[string]string{"a": "abcd", "b": "abd", "c": "abcde", "d": "abcde"}, "c", true},
+		"nobody hears all":            {"abcde", map[string]string{"a": "abc", "b": "abcd", "c": "abce"}, "", false},
 	} {
 		p := &peers{pings: 20, answers: map[string]answer{}}
 		for id, hears := range c.hears {
 			p.answers[id] = answer{ping: 20, ownPing: 20, hears: strings.Split(hears, "")}
 		}
 		require.Equal(t, c.want, p.bridge(strings.Split(c.group, "")), name)
+		require.Equal(t, c.isBridge, p.isBridge(strings.Split(c.group, "")), name)
 	}
 }
 

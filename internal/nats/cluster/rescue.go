@@ -45,7 +45,7 @@ const (
 //
 // And a leader that was cut off has entries that were never committed. It takes
 // them back one at a time, which takes minutes for a busy bucket. Meanwhile the
-// loss of another member would stop all renewals too.
+// loss of another member, or of the link between the others, would stop all renewals too.
 type rescue struct {
 	*Member
 	stuck  map[string]stuckGroup  // by Raft group
@@ -139,7 +139,8 @@ func (r *rescue) needsReplacing(ctx context.Context, bucket, name string, g nats
 	s.advance(time.Now(), g, lacksVoters || r.isBehind(g))
 	isHopeless := lacksVoters && absent > 0 && (!hasMajority || r.peers.agreeOnNoLeader(name, g))
 	isJustRemoved := time.Since(r.groups[bucket].removedAt) < stuckFor // a second removal could hit the successor
-	return !isJustRemoved && s.isDue(time.Now(), lacksVoters || absent > 0, isHopeless)
+	isUrgent := lacksVoters || absent > 0 || r.peers.isBridge(g.Peers)
+	return !isJustRemoved && s.isDue(time.Now(), isUrgent, isHopeless)
 }
 
 // takesRequests reports whether the leader of the metadata answers a question for the bucket. One
