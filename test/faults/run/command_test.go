@@ -81,7 +81,7 @@ func TestFullJournalIsNamed(t *testing.T) {
 		}
 	}
 	u.start("run shop/web -- true").says("the journal is full")
-	require.Contains(t, u.run(4, "run cron/backup --wait 2s -- true"), "the command was not run: the journal is full")
+	require.Contains(t, u.run(3, "run cron/backup --wait 2s -- true"), "the command was not run: the journal is full")
 }
 
 // Before the first term of a group, only a join shows that rule ManagedOnRequest does not apply.
