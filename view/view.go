@@ -469,6 +469,15 @@ func (f *recordApplier) finishRecord() {
 	}
 }
 
+// isAboutMute reports whether the record begins or ends a mute. Released clients can't read it, so it must not drop a transfer.
+func (f *recordApplier) isAboutMute() bool {
+	switch f.record.Event.Data.(type) {
+	case *journal.Mute, *journal.Unmute:
+		return true
+	}
+	return false
+}
+
 // refreshComponent updates the derived fields of a component after a change,
 // and queues it for decisions.
 func (f *recordApplier) refreshComponent(c *Component) {
@@ -478,7 +487,7 @@ func (f *recordApplier) refreshComponent(c *Component) {
 		f.group.index.updateStoppingLeaders(c)
 	}
 	f.updateAvailability(c)
-	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) {
+	if c.Handover != nil && c.Handover.Transfer != nil && f.isTransferObsolete(c) && !f.isAboutMute() {
 		c.Handover.Dropped = f.group.droppedTransfer(c, f.view.time)
 		c.Handover.Transfer = nil
 	}
