@@ -277,7 +277,8 @@ func TestBatchedDecisionIsStillDue(t *testing.T) {
 					continue
 				}
 				for i, e := range events {
-					if _, result := g.add(e); i == 0 && p.Seen != 0 && result.Verdict == view.Applied {
+					_, isNote := e.Data.(*journal.Watch) // it is no decision, and so is never void
+					if _, result := g.add(e); i == 0 && p.Seen != 0 && !isNote && result.Verdict == view.Applied {
 						require.Contains(t, due, e.ID, "%+v", e.Data)
 					}
 				}

@@ -46,8 +46,11 @@ func (g *generator) requireSafe(p *view.Proposal) {
 				continue // rule SystemStopped
 			}
 			if group.Policy.Election == policy.External { // rule Overtaken
-				later, ok := g.records[p.Cause[0]-1].Event.Data.(*journal.Grant)
-				require.True(g.t, ok && (later.Follows == d.Session || later.Lock != nil))
+				cause := g.records[p.Cause[0]-1].Event.Data
+				later, isGrant := cause.(*journal.Grant)
+				end, isWithdrawal := cause.(*journal.Withdraw)
+				require.True(g.t, (isGrant && (later.Follows == d.Session || later.Lock != nil)) ||
+					(isWithdrawal && end.Ends && end.Session == d.Session))
 				continue
 			}
 			if hasCandidate(group, p.Component) {

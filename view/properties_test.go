@@ -234,7 +234,7 @@ func TestLateRedelivery(t *testing.T) {
 		want := stateOf(t, g.view)
 		for i := range g.records {
 			r := g.records[i]
-			if _, ok := r.Event.Data.(*journal.Takeover); ok || verdicts[r.Sequence] != view.Applied || g.isTargetUnknown(&r) {
+			if _, ok := r.Event.Data.(*journal.Takeover); ok || verdicts[r.Sequence] != view.Applied || g.mayBeUnnoticed(&r) {
 				continue
 			}
 			v := restoreCopy(t, g.view)
@@ -287,11 +287,12 @@ func TestEquivalentTargetDescriptions(t *testing.T) {
 	require.Equal(t, view.Pending, f.component("rest").Targets["cm"].State, "it may be another object now")
 }
 
-// isTargetUnknown reports whether a record is about a target that its group
-// does not have.
-func (g *generator) isTargetUnknown(r *journal.Record) bool {
+// mayBeUnnoticed reports whether a record may have left no trace by which a repetition could be told: a watch
+// of a target that its group does not have, or a service's watch without a sequence.
+func (g *generator) mayBeUnnoticed(r *journal.Record) bool {
 	w, ok := r.Event.Data.(*journal.Watch)
-	return ok && g.view.Group(r.Event.Group).TargetSpec(w.Target) == nil
+	isBare := ok && w.Sequence == 0 && r.Event.Role() != journal.RoleProjector
+	return isBare || (ok && g.view.Group(r.Event.Group).TargetSpec(w.Target) == nil)
 }
 
 // Decide returns the same at the same time, whether it examines the queued
