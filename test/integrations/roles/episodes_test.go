@@ -32,6 +32,7 @@ type system struct {
 	serves           func(*host) bool // a client can do its work there
 	isReady          func(*host) bool // as a standby or leader; may be nil
 	hasSplitBrain    bool             // a leader that is cut off goes on
+	replicationLag   time.Duration    // after which a new leader can acknowledge writes, at the latest
 }
 
 // site is a system with an agent on each host, and a journald.
@@ -209,7 +210,7 @@ func (s *site) failOver(episode string, begin, end func(*host)) {
 	}
 	slowly.Until(s.t, "the downtime is known", func() bool {
 		s.get(s.path()+"/why", &why)
-		return why.Downtime > downtime.Seconds()-2.5
+		return why.Downtime > (downtime-s.replicationLag).Seconds()-2.5
 	}, wait.Last(&why))
 	s.t.Logf("%s: a client could not work for %.1f s, and journald says %.1f s", episode, downtime.Seconds(), why.Downtime)
 	require.Less(s.t, why.Downtime, downtime.Seconds()+2.5)

@@ -88,7 +88,7 @@ func TestMongoDB(t *testing.T) {
 		}
 		hosts := newHosts(t, 3)
 		play(t, hosts, system{
-			heading: "MongoDB", subject: "orders/mongodb",
+			heading: "MongoDB", subject: "orders/mongodb", replicationLag: 5 * time.Second,
 			start: func(h *host) []*exec.Cmd {
 				return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +
 					"--wiredTigerCacheSizeGB 0.25 --setParameter shutdownTimeoutMillisForSignaledShutdown=1000")}
