@@ -58,7 +58,7 @@ func (w *withdrawal) hasLeftTermOpen() bool {
 // isForget reports whether an operator has ended the election. An observer's terms are left to the observer.
 func (w *withdrawal) isForget() bool { return ending.IsForget(w.data) && !w.component.FromObserver() }
 
-// wasOvertaken reports whether the open term began between an operator's `forget` and its record.
+// wasOvertaken reports whether the open term was recorded between an operator's `forget` and its record.
 func (w *withdrawal) wasOvertaken() bool {
 	if !w.isForget() {
 		return false
@@ -66,7 +66,8 @@ func (w *withdrawal) wasOvertaken() bool {
 	if meant := journal.SessionOf(w.data); meant != "" {
 		return meant != w.component.Term.Session
 	}
-	return !w.component.Term.Since.Before(w.sentAt)
+	t := w.component.Term // a late grant dates its term back, but the operator can't have known of it before its record
+	return !t.Since.Before(w.sentAt) || (t.Notes != nil && !t.Notes.RecordedAt.Before(w.sentAt))
 }
 
 // whyRevoke returns the reason for which the open term ends with its election, or "".

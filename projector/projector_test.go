@@ -171,30 +171,39 @@ func TestConfirmIsPushed(t *testing.T) {
 
 // rule Republish
 func TestOvertakenForgetNeverReachesTheTarget(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		l, m := openLog(t), newTarget()
-		m.Gate = func(ctx context.Context, write func(context.Context) error) error {
-			err := write(ctx)
-			if m.Show().Entries["rest"] == nil {
-				t.Error("the address of a working leader was removed")
-			}
-			return err
-		}
-		p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
-		order := event("forget", "rest", &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"})
-		order.Source = "operator/alice"
-		p.waitActive(t)
-		sequence := lead(t, l, "rest", "S1", "http://a")
-		m.await(t, "rest", "http://a")
-		require.NoError(t, p.Wait(t.Context(), sequence))
-		p.Read(func(v *view.View) { order.Time = v.Component("g", "rest").Term.Since }) // at the latest
+	for name, delay := range map[string]time.Duration{"a prompt grant": 0, "a late grant": 10 * time.Second} {
+		t.Run(name, func(t *testing.T) { virtual.Test(t, func(t *testing.T) { overtakeForget(t, delay) }) })
+	}
+}
 
-		acks, err := l.Append(t.Context(), order)
-		require.NoError(t, err)
-		virtual.Advance(time.Second)
-		require.Greater(t, m.Show().Sequence, acks[0].Sequence)
-		p.end(t)
-	})
+func overtakeForget(t *testing.T, grantDelay time.Duration) {
+	l, m := openLog(t), newTarget()
+	m.Gate = func(ctx context.Context, write func(context.Context) error) error {
+		err := write(ctx)
+		if m.Show().Entries["rest"] == nil {
+			t.Error("the address of a working leader was removed")
+		}
+		return err
+	}
+	p := start(t, l, "journald-0", map[string]projector.Target{"cm": m})
+	p.waitActive(t)
+	grant := event("grant", "rest", &journal.Grant{Candidate: "jm-1", Session: "S1"})
+	grant.Time = time.Now().UTC()
+	virtual.Advance(grantDelay)
+	acks, err := l.Append(t.Context(), grant,
+		event("confirm", "rest", &journal.Confirm{Session: "S1", Candidate: "jm-1", Address: "http://a", Attempt: 1}))
+	require.NoError(t, err)
+	m.await(t, "rest", "http://a")
+	records, err := l.Read(t.Context(), acks[0].Sequence, 1)
+	require.NoError(t, err)
+
+	order := event("forget", "rest", &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"})
+	order.Source, order.Time = "operator/alice", records[0].Time // at the latest
+	acks, err = l.Append(t.Context(), order)
+	require.NoError(t, err)
+	virtual.Advance(time.Second)
+	require.Greater(t, m.Show().Sequence, acks[0].Sequence)
+	p.end(t)
 }
 
 // fullForConfirms is a journal in which the projector finds no room for a confirmation.
