@@ -102,13 +102,44 @@ func killedReplica(w *world) []fault { return ofReplica("kill", "%s is killed", 
 func restartedReplica(w *world) []fault {
 	return ofReplica("restart", "%s is killed, and will be restarted", func(r *replica) {
 		r.kill()
-		w.disturbFor(2 * time.Second)
-		w.after(2*time.Second, &step{kind: scripted, text: r.name + " starts again", run: func() { w.startReplica(r.node) }})
+		w.startLater(r.node, 2*time.Second)
 	})(w)
 }
 
 func frozenReplica(d time.Duration) faultKind {
 	return ofReplica(fmt.Sprint("freeze-", d), "%s is frozen for "+d.String(), func(r *replica) { r.freeze(d) })
+}
+
+func lostLink(d time.Duration) faultKind {
+	return ofReplica(fmt.Sprint("cut-", d), "%s loses its link to journald for "+d.String(), func(r *replica) {
+		r.isCutOff = true
+		r.world.disturbFor(d)
+		r.world.after(d, &step{kind: scripted, text: r.name + " can reach journald again", run: func() {
+			r.isCutOff = false
+			r.world.disturbFor(0)
+		}})
+	})
+}
+
+// redeployment shuts all replicas down, and starts them again one by one.
+func redeployment(d time.Duration) faultKind {
+	return func(w *world) []fault {
+		fits := func(last, _ *step) bool {
+			return last == nil && !slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.replica.isUp() || n.replica.isFrozen })
+		}
+		return []fault{{fmt.Sprint("redeploy-", d), fmt.Sprint("all replicas shut down for ", d), fits, func(*step) {
+			for i, n := range w.nodes {
+				w.note(n.name, "redeployed", 0)
+				n.replica.stop()
+				w.startLater(n, d+time.Duration(i)*time.Second)
+			}
+		}}}
+	}
+}
+
+func (w *world) startLater(n *node, d time.Duration) {
+	w.disturbFor(d)
+	w.after(d, &step{kind: scripted, text: n.name + " starts again", run: func() { w.startReplica(n) }})
 }
 
 // failingCheck is tried once in each round, since a replica notices it only with its next check.
@@ -189,6 +220,22 @@ func takeover(w *world) []fault {
 }
 
 // Operators' commands are checked against the view, so they are tried after each of its changes.
+
+// slow makes a command wait between its check and its append, until nothing else can happen.
+func slow(command faultKind) faultKind {
+	return func(w *world) []fault {
+		faults := command(w)
+		for i, f := range faults {
+			faults[i] = fault{"slow-" + f.name, f.text, f.fits, func(due *step) {
+				f.inject(due)
+				if next, _ := w.next(); next != nil && next != due && next.kind == appending {
+					w.preempt(next)
+				}
+			}}
+		}
+		return faults
+	}
+}
 
 func forget(w *world) (faults []fault) {
 	for _, l := range w.locks {

@@ -93,17 +93,21 @@ func (l *lock) offerTo(r *replica) {
 	if isVoid() || r.offers[l] != nil && slices.Contains(l.pending, r.offers[l]) {
 		return
 	}
-	rank := slices.Index(l.nodes, r.node)
-	if l.last != nil {
-		next := slices.Index(l.nodes, l.last.replica.node) + 1
-		if l.favorsLastHolder {
-			next--
-		}
-		rank = (rank + len(l.nodes) - next) % len(l.nodes)
-	}
-	r.offers[l] = &step{kind: locking, actor: &r.process, rank: rank, isVoid: isVoid, text: r.name + " wins the lock of " + l.component}
+	r.offers[l] = &step{kind: locking, actor: &r.process, rank: l.rank(r.node), isVoid: isVoid, text: r.name + " wins the lock of " + l.component}
 	r.offers[l].run = func() { l.grant(r) }
 	l.add(r.offers[l])
+}
+
+// rank lets the lock go round, but to unhealthy replicas first. A real lock knows nothing of health, so that is its worst case.
+func (l *lock) rank(n *node) int {
+	rank := slices.Index(l.nodes, n)
+	if l.last != nil {
+		rank = (rank + len(l.nodes) - slices.Index(l.nodes, l.last.replica.node) - 1) % len(l.nodes)
+	}
+	if n.isSick.Load() {
+		rank -= len(l.nodes)
+	}
+	return rank
 }
 
 func (l *lock) grant(r *replica) {

@@ -24,12 +24,11 @@ type story struct {
 	acts      []act // searched, and so are their consequences
 	faults    []faultKind
 
-	isWide           bool // it has too many faults for more than half of the depth
-	hasStandby       bool // a second instance of journald, which every other replica asks first
-	hasTwoLocks      bool
-	clearsOnRevoke   bool
-	favorsLastHolder bool // the lock, which otherwise goes round
-	maxYields        int  // 0 keeps the default
+	isWide         bool // it has too many faults for more than half of the depth
+	hasStandby     bool // a second instance of journald, which every other replica asks first
+	hasTwoLocks    bool
+	clearsOnRevoke bool
+	maxYields      int // 0 keeps the default
 }
 
 // act is a scripted step, which follows the one before it after a pause.
@@ -110,7 +109,8 @@ func stories() []story {
 			faults: []faultKind{
 				lateRequest(4 * second), lateRequest(20 * second), lateRequest(40 * second), repeatedRequest(20 * second), unansweredRequest,
 				killedReplica, restartedReplica, frozenReplica(20 * second), frozenReplica(40 * second), failingCheck,
-				rebuiltStore, erasedEntries, deletedObject, takeover, forget, transfer, exclude,
+				lostLink(35 * second), redeployment(25 * second), rebuiltStore, erasedEntries, deletedObject, takeover,
+				forget, transfer, exclude, slow(forget), slow(transfer), slow(exclude),
 			},
 		},
 		{
@@ -123,7 +123,7 @@ func stories() []story {
 			faults: []faultKind{only("b", failingCheck), only("b", exclude)},
 		},
 		{
-			name: "outage", beginning: slices.Concat(bothRun, []act{stops(second, "b"), stops(second, "a")}), favorsLastHolder: true,
+			name: "outage", beginning: slices.Concat(bothRun, []act{stops(second, "b"), stops(second, "a")}),
 			acts:   []act{starts(25*second, "a"), starts(second, "b")},
 			faults: []faultKind{only("a", failingCheck), forget},
 		},
