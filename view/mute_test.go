@@ -83,6 +83,17 @@ func TestMuteIsRefused(t *testing.T) {
 	}
 }
 
+// An expired transfer is dropped by the next record about its component, which all clients must be able to read.
+func TestMuteDropsNoTransfer(t *testing.T) {
+	s := playScript(t, aLeads+"transfer to=b; takeover 10; wait 1h")
+	for _, line := range []string{"mute @1h", "unmute", "mute @1h in=", "unmute in="} {
+		require.NoError(t, s.Play(line))
+		require.NotNil(t, s.web().Handover.Transfer, line)
+	}
+	require.NoError(t, s.Play("health a pass; ready true"))
+	require.True(t, s.web().Handover == nil || s.web().Handover.Transfer == nil, "it had expired")
+}
+
 // Released clients can't read the records of a mute, so the main job must be the same without them.
 func TestMuteChangesNoElectionAndNoVersion(t *testing.T) {
 	for _, theme := range []string{"yields", "managed", "pages", "lapses"} {
