@@ -167,7 +167,7 @@ crash: testenv $(RELEASES:%=bin/journald-%) ## kill journald under load KILLS ti
 
 .PHONY: soak
 soak: testenv ## search the orders of events deeply; test CHECKS new cases of each property (default 5,000), SCHEDULES fault schedules (20,000) and FAULTS real faults (200)
-	JOURNALD_DEPTH=4 GOGC=400 go test -count 1 -timeout 5h -v $(TESTFLAGS) ./test/search
+	JOURNALD_DEPTH=4 GOGC=400 go test -tags servers -count 1 -timeout 5h -v $(TESTFLAGS) ./test/search
 	RAPID_CHECKS='$(CHECKS)' go test -count 1 -p 1 -timeout 5h $(TESTFLAGS) ./journal ./policy ./scenario ./view
 	JOURNALD_SCHEDULES='$(SCHEDULES)' go test -count 1 -timeout 5h -run '^TestRandomFaults$$' $(TESTFLAGS) ./candidate
 	JOURNALD_ALL_LAYOUTS=1 CGO_ENABLED=1 go test -tags servers,faults -count 1 -timeout 1h -race $(TESTFLAGS) ./adapters/zk

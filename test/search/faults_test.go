@@ -110,9 +110,16 @@ func frozenReplica(d time.Duration) faultKind {
 	return ofReplica(fmt.Sprint("freeze-", d), "%s is frozen for "+d.String(), func(r *replica) { r.freeze(d) })
 }
 
+// lostLink drops what a replica sends. A request that is on its way already arrives when the link is back, since TCP retransmits it.
 func lostLink(d time.Duration) faultKind {
 	return ofReplica(fmt.Sprint("cut-", d), "%s loses its link to journald for "+d.String(), func(r *replica) {
 		r.isCutOff = true
+		for _, p := range slices.Clone(r.world.pending) {
+			if p.kind == arrival && p.request.sender == r {
+				r.world.remove(p)
+				r.world.resend(p, d+offBeat, "late")
+			}
+		}
 		r.world.disturbFor(d)
 		r.world.after(d, &step{kind: scripted, text: r.name + " can reach journald again", run: func() {
 			r.isCutOff = false

@@ -135,6 +135,7 @@ func (l *lock) expire(t *term) {
 func (l *lock) take(t *term) {
 	r := t.replica
 	notice := &step{kind: locking, actor: &r.process, text: r.name + " notices that it has lost the lock of " + l.component}
+	notice.rank = len(l.nodes) // a standby wins first
 	notice.isVoid, notice.run = func() bool { return r.believes[l] != t }, func() { r.letGo(l) }
 	if r.isFrozen {
 		l.post(&r.process, func() { l.after(noticeDelay, notice) })

@@ -3,6 +3,7 @@
 package search
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,10 +12,14 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv"
 )
 
-// TestSearchCanFail breaks the product in one place at a time, and runs the search on the result.
+// TestSearchCanFail breaks the product in one place at a time, and runs the search on the result. Each case names the
+// world that finds it soonest. From a depth of 4 on, the story everything must find it, which scripts nothing but a handover.
 func TestSearchCanFail(t *testing.T) {
+	d := max(testenv.Number(t, "JOURNALD_DEPTH", 2), 2)
 	for _, c := range []struct{ name, file, old, broken, world, finding string }{
 		{
 			"a late request wins by the revision of a former store", "internal/service/campaign/report_decide.go",
@@ -40,9 +45,12 @@ func TestSearchCanFail(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			route, story, _ := strings.Cut(c.world, "/")
-			search := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay(t, c.file, c.old, c.broken),
+			if d >= 4 {
+				story = "everything"
+			}
+			search := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-timeout=1h", "-overlay", overlay(t, c.file, c.old, c.broken),
 				"-run", "^TestSearch$/^"+route+"$/^"+story+"$", ".")
-			search.Env = append(os.Environ(), "JOURNALD_DEPTH=2")
+			search.Env = append(os.Environ(), fmt.Sprint("JOURNALD_DEPTH=", d))
 			output, err := search.CombinedOutput()
 			require.Error(t, err, "%s", output)
 			require.Regexp(t, "BROKEN: .*"+c.finding, string(output))

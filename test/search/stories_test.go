@@ -109,7 +109,7 @@ func stories() []story {
 			faults: []faultKind{
 				lateRequest(4 * second), lateRequest(20 * second), lateRequest(40 * second), repeatedRequest(20 * second), unansweredRequest,
 				killedReplica, restartedReplica, frozenReplica(20 * second), frozenReplica(40 * second), failingCheck,
-				lostLink(35 * second), redeployment(25 * second), rebuiltStore, erasedEntries, deletedObject, takeover,
+				lostLink(20 * second), lostLink(35 * second), redeployment(25 * second), rebuiltStore, erasedEntries, deletedObject, takeover,
 				forget, transfer, exclude, slow(forget), slow(transfer), slow(exclude),
 			},
 		},
