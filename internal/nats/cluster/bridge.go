@@ -96,9 +96,22 @@ func hasCaughtUp(id string, now, before natsserver.Group) bool {
 	return now.Term == before.Term && now.Replicated[id] >= before.LogEnd[1]
 }
 
+// isElectable asks a member about its copy. After a snapshot its log looks complete, but it can't be elected until it
+// has fetched the messages in that snapshot. It tries that only every five seconds, and needs a leader then.
+func (b *bridging) isElectable(ctx context.Context, group, id string) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var state natsconn.RaftState
+	err := natsconn.AskRaft(ctx, b.system, accountOf(group), group, func(s natsconn.RaftState) bool {
+		state = s
+		return natsconn.PeerID(s.Server) == id
+	})
+	return err == nil && !state.IsPaused
+}
+
 func (b *bridging) transfer(ctx context.Context, name string, g natsserver.Group) {
 	bridge := b.peers.bridge(g.Peers)
-	if bridge == "" || g.Leader != natsconn.PeerID(b.name) || !hasCaughtUp(bridge, g, b.before[name]) {
+	if bridge == "" || g.Leader != natsconn.PeerID(b.name) || !hasCaughtUp(bridge, g, b.before[name]) || !b.isElectable(ctx, name, bridge) {
 		return
 	}
 	b.logger.WarnContext(ctx, "this member has no link to one that runs, and hands over to a member that reaches both",

@@ -32,3 +32,13 @@ func TestContactEndsWithTheMajorityAndBeginsAgain(t *testing.T) {
 		require.Same(t, after, m.UntilCutOff(), "the streams of one period must all end with it")
 	})
 }
+
+func TestMemberSuspectsItsIsolationBeforeItMissesTheOthers(t *testing.T) {
+	g := natsserver.Group{Peers: []string{"a", "b", "c"}, Majority: 2}
+	p := &peers{pings: 10, answers: map[string]answer{"a": {ping: 10}, "b": {ping: 10 - suspectedAfter}}}
+	require.False(t, p.mayBeCutOff(g))
+
+	p.pings++
+	require.True(t, p.mayBeCutOff(g))
+	require.Equal(t, g.Majority, p.countHeard(g.Peers))
+}

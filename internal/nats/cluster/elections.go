@@ -121,6 +121,13 @@ func (m *Member) allGroups() map[string]natsserver.Group {
 	return groups
 }
 
+func accountOf(group string) string {
+	if group == natsserver.MetaGroup {
+		return natsserver.SystemAccount
+	}
+	return natsserver.JournalAccount
+}
+
 // handOver passes on all that this member leads. NATS does so too when it stops,
 // but may close its routes before the message is sent, and does not stay to vote.
 func (m *Member) handOver(ctx context.Context) {
@@ -160,6 +167,9 @@ func (e *elections) step(ctx context.Context) error {
 	e.pending, e.reigns = pending, reigns
 	e.peers.setLeaderless(leaderless)
 
+	if e.peers.mayBeCutOff(meta) {
+		e.StepDown(natsserver.MetaGroup)
+	}
 	if err := e.withdrawWithoutMajority(ctx, groups); err != nil {
 		return err
 	}
@@ -210,15 +220,19 @@ func (m *Member) isIdle(ctx context.Context, name string, g natsserver.Group) bo
 	ctx, cancel := context.WithTimeout(ctx, pingInterval)
 	defer cancel()
 
-	account := natsserver.JournalAccount
-	if name == natsserver.MetaGroup {
-		account = natsserver.SystemAccount
-	}
 	awaited := slices.DeleteFunc(slices.Clone(g.Peers), m.peers.suspects)
-	return natsconn.AskRaft(ctx, m.system, account, name, func(s natsconn.RaftState) bool {
+	return natsconn.AskRaft(ctx, m.system, accountOf(name), name, func(s natsconn.RaftState) bool {
 		awaited = slices.DeleteFunc(awaited, func(id string) bool { return id == natsconn.PeerID(s.Server) })
 		return len(awaited) == 0
 	}) == nil
+}
+
+// mayBeCutOff reports whether this member suspects too many of a group for a majority, which is a second before it misses them.
+//
+// Its watches fall silent in that second, and replace their consumers. As the leader of the metadata it would log each of
+// these changes in vain, and could not vote on a new bucket until NATS had taken them back. No lease needs that leader.
+func (p *peers) mayBeCutOff(g natsserver.Group) bool {
+	return len(slices.DeleteFunc(slices.Clone(g.Peers), p.suspects)) < g.Majority
 }
 
 // contact is a period in which a member hears a majority of its cluster.
