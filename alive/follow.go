@@ -1,10 +1,12 @@
 package alive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -194,6 +196,19 @@ func (b *Bucket) deliver(
 	default:
 	}
 
+	// A restart also ends a check, whose question a deleted bucket never answers.
+	var restarter sync.WaitGroup
+	defer restarter.Wait()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	restarter.Go(func() {
+		select {
+		case <-b.restart:
+			stop(errKeysGone)
+		case <-ctx.Done():
+		}
+	})
+
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	checker := consumerChecker{reader: r, stream: stream}
@@ -204,10 +219,8 @@ func (b *Bucket) deliver(
 			sleep.For(ctx, deliveryInterval)
 		case <-ticker.C:
 			if err := checker.check(ctx); err != nil {
-				return err
+				return cmp.Or(context.Cause(ctx), err)
 			}
-		case <-b.restart:
-			return errKeysGone
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

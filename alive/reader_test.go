@@ -3,6 +3,8 @@ package alive
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
@@ -72,4 +74,23 @@ func TestCheckerDetectsConsumerBehindLeader(t *testing.T) {
 	require.NoError(t, check(), "a message has arrived")
 	require.ErrorIs(t, check(), jetstream.ErrNoStreamResponse)
 	require.ErrorIs(t, c.check(t.Context()), errSilent)
+}
+
+// deletedBucket answers no question.
+type deletedBucket struct{ jetstream.Stream }
+
+func (deletedBucket) GetLastMsgForSubject(ctx context.Context, _ string) (*jetstream.RawStreamMsg, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+// Until the watch ends, the active instance elects as if nothing were wrong with the heartbeats.
+func TestNewBucketEndsTheWatchDuringACheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, r, began := &Bucket{restart: make(chan struct{}, 1)}, newReader(nil), time.Now()
+		r.messages++ // an idle message
+		time.AfterFunc(checkInterval+time.Millisecond, b.restartWatch)
+		require.ErrorIs(t, b.deliver(t.Context(), nil, r, deletedBucket{}), errKeysGone)
+		require.Equal(t, checkInterval+time.Millisecond, time.Since(began))
+	})
 }
