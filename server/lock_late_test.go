@@ -42,6 +42,17 @@ func TestOneLateRequestBringsBackNoDeadLeader(t *testing.T) {
 	}
 }
 
+func TestRestartedHolderAfterARebuiltStore(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newLockStory(t)
+		restarted := s.process("a", "2").wins(2)
+		pollFor(14*time.Second, restarted)
+		require.Zero(t, restarted.ask().Epoch, "its former process has not yet missed three reports")
+		pollFor(14*time.Second, restarted)
+		require.NotZero(t, restarted.ask().Epoch)
+	})
+}
+
 func TestHigherRevisionAfterARebuiltStore(t *testing.T) {
 	for name, story := range map[string]func(t *testing.T, s *lockStory){
 		"a holder that was only cut off returns after 10 s": func(t *testing.T, s *lockStory) {
