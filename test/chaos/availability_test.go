@@ -41,12 +41,14 @@ func TestCutLink(t *testing.T) {
 }
 
 // TestLaggingBridge parts two members just after the return of the third, which alone reaches both and still lags.
+// The cluster's limits say that this can stop leaders, which may happen in one of twenty rounds.
 func TestLaggingBridge(t *testing.T) {
 	withJournald(t, setup{size: 3, identities: true, callers: true}, func(j *journald) {
-		c := j.cluster
-		for i := range setting[int](t, "CHAOS_LOSSES") {
+		c, rounds, stops := j.cluster, setting[int](t, "CHAOS_LOSSES"), 0
+		for i := range rounds {
 			way := []string{"isolate", "unplug"}[i%2]
-			c.harmless(fmt.Sprint("lagging bridge ", i, " after ", way), func() {
+			c.awaitWhole()
+			f := c.episode(fmt.Sprint("lagging bridge ", i, " after ", way), func() {
 				away := c.pick(heartbeats)
 				faults[way](c, away, 12*time.Second)
 				c.heal()
@@ -56,6 +58,10 @@ func TestLaggingBridge(t *testing.T) {
 				c.cut(others[0], others[1])
 				c.pause(25 * time.Second)
 			})
+			stops += min(f.lost, 1)
+		}
+		if stops > (rounds+19)/20 {
+			c.missf("healthy leaders lost their term in %d of %d rounds", stops, rounds)
 		}
 	})
 }

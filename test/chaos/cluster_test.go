@@ -122,12 +122,16 @@ func (c *cluster) episode(name string, fault func()) (f figures) {
 
 // harmless is an episode that must cost no healthy leader its term.
 func (c *cluster) harmless(name string, fault func()) {
+	c.awaitWhole()
+	if f := c.episode(name, fault); f.lost > 0 {
+		c.missf("%s: %d healthy leaders lost their term", name, f.lost)
+	}
+}
+
+func (c *cluster) awaitWhole() {
 	if !c.system.isWhole() {
 		c.await("the last fault has left no copy missing or behind", c.system.isWhole)
 		c.awaitService(time.Now())
-	}
-	if f := c.episode(name, fault); f.lost > 0 {
-		c.missf("%s: %d healthy leaders lost their term", name, f.lost)
 	}
 }
 
