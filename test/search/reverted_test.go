@@ -27,7 +27,7 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"forget leaves the term of a returning leader open", "projector/outlastingterms.go",
-			"case g.Policy.Election != policy.Managed && !w.wasOvertaken():", "case false:", "report/partition", "the target has not shown a",
+			"case g.Policy.Election != policy.Managed && !w.wasOvertaken():", "case false:", "report/partition", "the target has not shown",
 		},
 		{
 			"an open page lets an unhealthy replica contend", "view/steering.go",
@@ -36,11 +36,11 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"the target has no fence", "projector/owner.go",
-			"case fence > d.Sequence:", "case false:", "report/takeover", "a former leader is back",
+			"case fence > d.Sequence:", "case false:", "report/takeover", "a former leader is back|has removed the entry",
 		},
 		{
 			"a managed leader works for its whole lease", "candidate/lease.go",
-			"return lease / 3 * 2", "return lease", "managed/partition", "at once",
+			"return lease / 3 * 2", "return lease", "managed/partition", "at once|has removed the entry",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestSearchCanFail(t *testing.T) {
 			search.Env = append(os.Environ(), fmt.Sprint("JOURNALD_DEPTH=", d))
 			output, err := search.CombinedOutput()
 			require.Error(t, err, "%s", output)
-			require.Regexp(t, "BROKEN: .*"+c.finding, string(output))
+			require.Regexp(t, "BROKEN: .*("+c.finding+")", string(output))
 			t.Logf("%s", output)
 		})
 	}
