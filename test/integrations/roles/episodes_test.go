@@ -29,10 +29,9 @@ type system struct {
 	heading, subject string // of its file in the guide
 	start            func(*host) []*exec.Cmd
 	initiate         func() bool      // succeeds once, after the first start; may be nil
-	serves           func(*host) bool // a client can do its work there
+	serves           func(*host) bool // a client can do its work there; called for several hosts at once
 	isReady          func(*host) bool // as a standby or leader; may be nil
 	hasSplitBrain    bool             // a leader that is cut off goes on
-	replicationLag   time.Duration    // after which a new leader can acknowledge writes, at the latest
 }
 
 // site is a system with an agent on each host, and a journald.
@@ -65,7 +64,7 @@ func play(t *testing.T, hosts []*host, sys system) {
 	stop(syscall.SIGTERM, leader.agent)
 	leader.agent = s.startAgent(leader)
 
-	s.failOver("a switchover", func(h *host) {
+	s.failOver("a switchover", noticed, func(h *host) {
 		require.Equal(t, epoch, s.leader().Epoch, "the restart of an agent is no failover")
 		if strings.Contains(s.guideFile(), "onYield") {
 			s.command("transfer", s.subject, "--reason", "test")
@@ -73,8 +72,8 @@ func play(t *testing.T, hosts []*host, sys system) {
 			s.restart(h)
 		}
 	}, func(*host) {})
-	s.failOver("a crash", func(h *host) { stop(syscall.SIGKILL, h.programs[0]) }, s.restart)
-	s.failOver("a host's death", func(h *host) { h.cutOff(); h.powerOff() }, func(h *host) {
+	s.failOver("a crash", noticed, func(h *host) { stop(syscall.SIGKILL, h.programs[0]) }, s.restart)
+	s.failOver("a host's death", unnoticed, func(h *host) { h.cutOff(); h.powerOff() }, func(h *host) {
 		h.programs, h.agent = s.start(h), s.startAgent(h)
 		h.reconnect()
 	})
@@ -178,51 +177,9 @@ func (s *site) settle() (leader *host) {
 	return leader
 }
 
-// awaitSuccessor returns another host as soon as it serves a client, and the last time at which the former leader did.
-func (s *site) awaitSuccessor(former *host, served time.Time) (next *host, downtime time.Duration) {
-	s.t.Helper()
-	slowly.Until(s.t, "another host serves", func() bool {
-		for _, h := range s.hosts {
-			if h != former && s.serves(h) {
-				next = h
-				return true
-			}
-		}
-		if time.Since(served) < 2*time.Second && s.serves(former) {
-			served = time.Now()
-		}
-		return false
-	})
-	downtime = time.Since(served)
-	slowly.Until(s.t, "journald shows "+next.name, func() bool { l := s.leader(); return l.State == "confirmed" && l.Candidate == next.name })
-	return next, downtime
-}
-
-// failOver compares the downtime that a client sees with journald's. Each end of that may be off by one report, and the client needs time too.
-func (s *site) failOver(episode string, begin, end func(*host)) {
-	s.t.Helper()
-	former := s.settle()
-	began := time.Now()
-	begin(former)
-	_, downtime := s.awaitSuccessor(former, began)
-	var why struct {
-		Downtime float64 `json:"downtimeSeconds"`
-	}
-	slowly.Until(s.t, "the downtime is known", func() bool {
-		s.get(s.path()+"/why", &why)
-		return why.Downtime > (downtime-s.replicationLag).Seconds()-2.5
-	}, wait.Last(&why))
-	s.t.Logf("%s: a client could not work for %.1f s, and journald says %.1f s", episode, downtime.Seconds(), why.Downtime)
-	require.Less(s.t, why.Downtime, downtime.Seconds()+2.5)
-	end(former)
-	s.settle()
-	s.requirePages(episode)
-}
-
 func (s *site) splitBrain() {
 	former := s.settle()
-	former.cutOff()
-	s.awaitSuccessor(former, time.Time{})
+	s.awaitSuccessor(former, former.cutOff)
 	var pages []string
 	if s.hasSplitBrain {
 		pages = append(pages, "TwoHolders")

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
@@ -52,17 +53,17 @@ vrrp_instance vip {
 	})
 }
 
-// mongoClient answers each line, which names a host, with whether it could write there.
+// mongoClient answers each line, which is an order, with whether it has succeeded on one host. Writes wait for a majority.
 const mongoClient = `
 import sys, pymongo
-for line in sys.stdin:
-    ip, order = line.split()
+for order in sys.stdin:
+    timeout = 5000 if order == "initiate\n" else 300
     try:
-        with pymongo.MongoClient(ip, directConnection=True, serverSelectionTimeoutMS=300, socketTimeoutMS=5000, retryWrites=False) as c:
-            if order == "initiate":
+        with pymongo.MongoClient(sys.argv[1], directConnection=True, serverSelectionTimeoutMS=300, socketTimeoutMS=timeout, retryWrites=False) as c:
+            if order == "initiate\n":
                 members = [{"_id": i, "host": f"10.0.0.{i}"} for i in (1, 2, 3)]
                 c.admin.command("replSetInitiate", {"_id": "rs", "members": members, "settings": {"electionTimeoutMillis": 4000}})
-            elif order == "write":
+            elif order == "write\n":
                 c.shop.orders.insert_one({})
             else:
                 assert all(m["state"] in (1, 2) for m in c.admin.command("replSetGetStatus")["members"])
@@ -71,31 +72,36 @@ for line in sys.stdin:
         print(False, flush=True)
 `
 
+func startMongoClient(h *host) (succeeds func(order string) bool) {
+	client := exec.CommandContext(h.t.Context(), "/usr/bin/python3", "-c", mongoClient, h.ip)
+	orders, err := client.StdinPipe()
+	require.NoError(h.t, err)
+	output, err := client.StdoutPipe()
+	require.NoError(h.t, err)
+	require.NoError(h.t, client.Start(), install)
+	answers := bufio.NewScanner(output)
+	return func(order string) bool {
+		_, err := fmt.Fprintln(orders, order)
+		return assert.True(h.t, err == nil && answers.Scan(), install) && answers.Text() == "True"
+	}
+}
+
 func TestMongoDB(t *testing.T) {
 	mongod := testenv.CondaEnvironment(t, "mongodb", "8.3.7") + "/bin/mongod"
 	isolated(t, func() {
-		client := exec.CommandContext(t.Context(), "/usr/bin/python3", "-c", mongoClient)
-		orders, err := client.StdinPipe()
-		require.NoError(t, err)
-		output, err := client.StdoutPipe()
-		require.NoError(t, err)
-		require.NoError(t, client.Start(), install)
-		answers := bufio.NewScanner(output)
-		succeeds := func(h *host, order string) bool {
-			_, err := fmt.Fprintln(orders, h.ip, order)
-			require.True(t, err == nil && answers.Scan(), install)
-			return answers.Text() == "True"
+		hosts, succeeds := newHosts(t, 3), map[*host]func(string) bool{}
+		for _, h := range hosts {
+			succeeds[h] = startMongoClient(h)
 		}
-		hosts := newHosts(t, 3)
 		play(t, hosts, system{
-			heading: "MongoDB", subject: "orders/mongodb", replicationLag: 5 * time.Second,
+			heading: "MongoDB", subject: "orders/mongodb",
 			start: func(h *host) []*exec.Cmd {
 				return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +
 					"--wiredTigerCacheSizeGB 0.25 --setParameter shutdownTimeoutMillisForSignaledShutdown=1000")}
 			},
-			initiate: func() bool { return succeeds(hosts[0], "initiate") },
-			serves:   func(h *host) bool { return succeeds(h, "write") },
-			isReady:  func(h *host) bool { return succeeds(h, "status") },
+			initiate: func() bool { return succeeds[hosts[0]]("initiate") },
+			serves:   func(h *host) bool { return succeeds[h]("write") },
+			isReady:  func(h *host) bool { return succeeds[h]("status") },
 		})
 	})
 }
@@ -122,7 +128,9 @@ func TestSpark(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 				defer cancel()
 				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.ip+":6066/v1/submissions/status/driver-1", http.NoBody)
-				require.NoError(t, err)
+				if !assert.NoError(t, err) {
+					return false
+				}
 				response, err := http.DefaultClient.Do(request)
 				if err != nil {
 					return false

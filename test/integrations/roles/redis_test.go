@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestRedis(t *testing.T) {
@@ -24,7 +23,10 @@ func TestRedis(t *testing.T) {
 					h.start("redis-server", h.write("redis.conf", redis)), h.start("redis-server", h.write("sentinel.conf", sentinel), "--sentinel"),
 				}
 			},
-			serves: func(h *host) bool { return askRedis(t, h.ip, "set key value") == "OK" },
+			serves: func(h *host) bool { // Clients find the master through Sentinel, which sees a promotion up to a second late.
+				return askRedis(t, h.ip, "-p 26379 sentinel get-master-addr-by-name cache") == h.ip+"\n6379" &&
+					askRedis(t, h.ip, "set key value") == "OK"
+			},
 			isReady: func(h *host) bool {
 				replication, sentinel := askRedis(t, h.ip, "info replication"), askRedis(t, h.ip, "-p 26379 sentinel replicas cache")
 				return (strings.Contains(replication, "connected_slaves:2") || strings.Contains(replication, "master_link_status:up")) &&
@@ -36,7 +38,7 @@ func TestRedis(t *testing.T) {
 
 // askRedis returns the answer to a command, or "" if there is none in time.
 func askRedis(t *testing.T, ip, command string) string {
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), queryTime)
 	defer cancel()
 	output, _ := exec.CommandContext(ctx, "redis-cli", strings.Fields("-h "+ip+" "+command)...).Output()
 	return strings.TrimSpace(string(output))
