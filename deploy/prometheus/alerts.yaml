@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: "The lock of {{ $labels.group }}/{{ $labels.component }} expired long ago"
           description: >-
-            It had expired long before journald first saw it, and nobody has taken it since. Start its service again. If the service
+            The lock had expired long before journald first saw it, and nobody has taken it since. Start its service again. If the service
             is retired, end the election with `journald forget {{ $labels.group }}/{{ $labels.component }}`.
       - alert: ElectionConflict
         expr: 'max without (name) (journald:alerts_open{name="ElectionConflict"})'
@@ -69,7 +69,7 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
           description: >-
-            It was granted the term, but the targets still publish the previous leader. Check the new leader's log. `journald
+            The leader has its term, but the targets still publish the previous leader. Check the new leader's log. `journald
             transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
       - alert: TwoHolders
         expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
@@ -95,7 +95,7 @@ groups:
           description: >-
             More terms began within `health.window` than `flapping` allows. `journald history
             {{ $labels.group }}/{{ $labels.component }}` shows why each ended. `journald pause {{ $labels.group }} --reason ...`
-            suspends journald's elections and yields.
+            stops journald from electing or replacing leaders.
       - alert: PublishedDrift
         expr: 'max without (name) (journald:alerts_open{name="PublishedDrift"})'
         labels: {severity: warning}
@@ -149,7 +149,7 @@ groups:
           summary: "The journal grows and gets no checkpoint"
           description: >-
             The newest checkpoint that {{ $labels.instance }} has seen is older than 15 minutes. A record normally gets a checkpoint
-            within a minute. Until then, tampering with it would go undetected. The active instance's log has the reason.
+            within a minute. Without one, tampering would go undetected. The active instance's log has the reason.
       - alert: RecordParked
         expr: 'delta(journald_parked_records[1d]) > 0'
         labels: {severity: warning}
@@ -285,7 +285,7 @@ groups:
         annotations:
           summary: "The copy of {{ $labels.stream }} on {{ $labels.server }} does not keep up"
           description: >-
-            It has lacked more than 100 writes for five minutes. That is normal while a new member copies a large journal. Otherwise
+            The copy has been over 100 writes behind for 5 minutes. That is normal while a new member copies a large journal. Otherwise
             check the disk and the network of this server, and restart no other server meanwhile.
       - alert: StreamLeaderless
         expr: max without (instance, pod) (journald_stream_has_leader) unless on (cluster, namespace, job, stream) journald_stream_has_leader > 0
@@ -313,7 +313,7 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            This is only a warning, because these elections expect no leader or already have critical alerts. Check the observed
+            The observer can't read these elections, which expect no leader or already have critical alerts. Check the observed
             system, and journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0
