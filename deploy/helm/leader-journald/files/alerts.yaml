@@ -138,9 +138,8 @@ groups:
           summary: "The journal has lost records"
           description: >-
             {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest sequence fell. The
-            storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's elections, and restore
-            the journal. If a record is missing in the middle, or differs from its checkpoint, journald exits and logs the sequence.
-            `journald verify` lists all other faults.
+            storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's elections, keep
+            the data directories, and follow the manual's section on damaged files. `journald verify` lists the faults.
       - alert: SealingStalled
         expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
         for: 5m
@@ -170,16 +169,16 @@ groups:
           summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
           description: >-
             No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and
-            `/readyz?verbose` of each instance have the reason. If Prometheus stops scraping an installation, this alert fires for a
-            day, or indefinitely if no other installation is scraped.
+            `/readyz?verbose` of each instance have the reason. The alert also fires if Prometheus can't scrape journald. After you
+            remove one of several installations, it ends within a day.
       - alert: NoSuccessor
         expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
           description: >-
-            Unless the service was uninstalled, check why it does not start. After `journald finish-upgrade`, such a stop raises the
-            critical alert NoLeader instead.
+            Unless the service was uninstalled, check why it does not start. This warning exists only in a journal whose upgrade
+            from 0.5.0 or older is unfinished. Newer rules raise the critical alert NoLeader instead.
       - alert: LeaderUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
@@ -266,8 +265,8 @@ groups:
           summary: "The member {{ $labels.member }} is unreachable"
           description: >-
             At least one instance can't reach it, so the next failure may cost the majority. Start it again, or repair the network.
-            If its machine is lost, remove it with `journald member remove
-            {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}` and start a new member. `journald status`
+            If its machine is lost, start a replacement. If that has a new name, then run `journald member remove
+            {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}`. `journald status`
             shows which members each instance reaches.
       - alert: CopiesMissing
         expr: min without (instance, pod) (journald_copies_reachable - journald_copies_wanted) < 0
@@ -313,8 +312,8 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            The observer can't read these elections, which expect no leader or already have critical alerts. Check the observed
-            system, and journald's credentials and rights in it. `journald status` has the error.
+            The observer can't read these elections. This is only a warning, because they expect no leader or already have critical
+            alerts. Check the observed system, and journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0
         for: 2m
