@@ -248,7 +248,8 @@ groups:
         annotations:
           summary: "The journal is 80 % full"
           description: >-
-            At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. Raise nats.maxBytes, and restart.
+            At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. Raise nats.maxStore if NATS is
+            embedded, and nats.maxBytes if it is set. Then restart.
       - alert: JournalFull
         expr: max without (instance, pod) (journald_log_bytes) + 1024 >= 0.99 * max without (instance, pod) (journald_log_max_bytes > 0)
         labels: {severity: critical}
@@ -256,7 +257,7 @@ groups:
           summary: "The journal is full and refuses changes of leadership"
           description: >-
             Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. Raise
-            nats.maxBytes, and restart the instances one at a time.
+            nats.maxStore if NATS is embedded, and nats.maxBytes if it is set. Then restart the instances one at a time.
       - alert: MemberAway
         expr: min without (instance, pod) (journald_member_reachable) == 0
         for: 2m
