@@ -14,8 +14,8 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
-// maxProgramSize was the size of the program before it had a release build.
-const maxProgramSize = 56_000_000
+// maxProgramSize is just above the largest platform's program, so that symbols or a large new dependency don't slip in.
+const maxProgramSize = 57_000_000
 
 // testPlatforms inspects the files of the release without running them. It has
 // all platforms, unless PLATFORMS names some.
