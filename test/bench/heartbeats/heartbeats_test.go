@@ -107,7 +107,7 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	}
 }
 
-// join adds three candidates per component and waits for the leaders.
+// join adds three candidates per component, and confirms the leaders, who would otherwise raise NoLeader.
 func join(b *testing.B, p *journald.Process) {
 	b.Helper()
 	client := journald.NewClient()
@@ -123,22 +123,23 @@ func join(b *testing.B, p *journald.Process) {
 		require.NoError(b, err)
 	}
 	for i := range components {
-		for leader(b, client, p, i) == "" {
+		c := component(b, client, p, i)
+		for ; c.Term == nil; c = component(b, client, p, i) {
 			sleepUntil(b.Context(), time.Now().Add(50*time.Millisecond))
 		}
+		_, err := client.Do(b.Context(), http.MethodPost, p.URL()+"/v1/events?wait=applied", fmt.Appendf(nil,
+			`{"kind":"confirm","group":"g","component":"c%d","candidate":%q,"session":%q,"address":"http://leader"}`,
+			i, c.Term.Candidate, c.Term.Session))
+		require.NoError(b, err)
 	}
 }
 
-func leader(b *testing.B, client *journald.Client, p *journald.Process, component int) string {
+func component(b *testing.B, client *journald.Client, p *journald.Process, i int) (c api.Component) {
 	text, err := client.Do(b.Context(), http.MethodGet,
-		fmt.Sprintf("%s/v1/groups/g/components/c%d", p.URL(), component), nil)
+		fmt.Sprintf("%s/v1/groups/g/components/c%d", p.URL(), i), nil)
 	require.NoError(b, err)
-	var c api.Component
 	require.NoError(b, json.Unmarshal(text, &c))
-	if c.Term == nil {
-		return ""
-	}
-	return c.Term.Candidate
+	return c
 }
 
 // lastSequence returns the sequence of the newest record.

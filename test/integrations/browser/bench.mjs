@@ -36,7 +36,8 @@ async function measure(run) {
 
   const candidate = `next-${run}-${Date.now()}`;
   const sent = await page.evaluate(() => performance.now());
-  await publish([{ kind: "grant", group: "group-00", component: "job-0000", candidate, session: candidate }]);
+  const term = { group: "group-00", component: "job-0000", candidate, session: candidate };
+  await publish([{ kind: "grant", ...term }, { kind: "confirm", ...term, address: "http://next" }]);
   const shown = await timeUntil(page, (text) => document.querySelector(".lanes li, .components tbody tr").textContent.includes(text), candidate);
 
   if (isTimeline) {
