@@ -73,7 +73,12 @@ func (l *leases) Update(ctx context.Context, lease *coordinationv1.Lease, o meta
 // script writes a Lease as its electors would.
 func (l *leases) script(ctx context.Context, tb testing.TB, name string, r *rand.Rand) {
 	meta := metav1.ObjectMeta{Name: name}
+	var holder string
+	var expiry time.Time
 	observertest.Elect(ctx, r, maxTerm, func(spec *coordinationv1.LeaseSpec) {
+		if next := *spec.HolderIdentity; holder != "" && next != "" && next != holder && time.Now().Before(expiry) {
+			return // the holder's release was refused, so a real successor would wait
+		}
 		written, err := l.Update(ctx, &coordinationv1.Lease{ObjectMeta: meta, Spec: *spec}, metav1.UpdateOptions{})
 		if err != nil {
 			if !apierrors.IsServiceUnavailable(err) {
@@ -84,7 +89,7 @@ func (l *leases) script(ctx context.Context, tb testing.TB, name string, r *rand
 		if meta.ResourceVersion == "" {
 			l.created.Add(1)
 		}
-		meta = written.ObjectMeta
+		meta, holder, expiry = written.ObjectMeta, *spec.HolderIdentity, spec.RenewTime.Add(observertest.LeaseDuration)
 	})
 }
 
