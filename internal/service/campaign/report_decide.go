@@ -123,7 +123,7 @@ func (f *lockFacts) isHarmlessIfLate() bool {
 // claimsName reports whether the lock shows the caller to be the process that matters among its namesakes.
 func (f *lockFacts) claimsName() bool {
 	isOutdated := f.rivalLives && f.isLower() && !f.isRivalUnheard() // or else the store may have been rebuilt
-	hasRestarted := f.namesakeLeads && f.isOpen && !f.wasReplaced // and has kept its session
+	hasRestarted := f.namesakeLeads && f.isOpen && !f.wasReplaced    // and has kept its session
 	return hasRestarted || (f.mustGrant() && !isOutdated)
 }
 

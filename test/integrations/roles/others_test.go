@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
@@ -81,8 +80,11 @@ func startMongoClient(h *host) (succeeds func(order string) bool) {
 	require.NoError(h.t, client.Start(), install)
 	answers := bufio.NewScanner(output)
 	return func(order string) bool {
-		_, err := fmt.Fprintln(orders, order)
-		return assert.True(h.t, err == nil && answers.Scan(), install) && answers.Text() == "True"
+		if _, err := fmt.Fprintln(orders, order); err != nil || !answers.Scan() {
+			h.t.Error("the client has ended:", install)
+			return false
+		}
+		return answers.Text() == "True"
 	}
 }
 
@@ -128,7 +130,8 @@ func TestSpark(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 				defer cancel()
 				request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.ip+":6066/v1/submissions/status/driver-1", http.NoBody)
-				if !assert.NoError(t, err) {
+				if err != nil {
+					t.Error(err)
 					return false
 				}
 				response, err := http.DefaultClient.Do(request)
