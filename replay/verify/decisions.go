@@ -64,7 +64,7 @@ type groupVersion struct {
 }
 
 func newDecisionChecker(v *view.View) *decisionChecker {
-	return &decisionChecker{view: v, groupVersions: map[string]*groupVersion{}}
+	return &decisionChecker{view: v, groupVersions: map[string]*groupVersion{}, recentStates: newRecentStates()}
 }
 
 // decisionOf returns the decision part of an event if the rules made the event,

@@ -29,9 +29,15 @@ type recentStates struct {
 	states         []*savedState // grows to maxRecentStates
 	nextWriteIndex int           // index that keepChanged writes next
 
+	newestLists map[*view.Component]termLists
+
 	// The first stagedCount of staged are from before the current record. The others are memory to reuse.
 	staged      []*savedState
 	stagedCount int
+}
+
+func newRecentStates() recentStates {
+	return recentStates{newestLists: map[*view.Component]termLists{}}
 }
 
 // stage copies what a record may change, before the view applies it.
@@ -40,7 +46,7 @@ func (rs *recentStates) stage(g *view.Group, r *journal.Record) {
 		return
 	}
 	if c := g.Components[r.Event.Component]; c != nil {
-		rs.nextStaged(g, r).copyComponent(c)
+		rs.stageComponent(g, r, c)
 	}
 	switch d := r.Event.Data.(type) {
 	case *journal.Watch:
@@ -56,6 +62,13 @@ func (rs *recentStates) stage(g *view.Group, r *journal.Record) {
 			rs.nextStaged(g, r).copyGroup(g)
 		}
 	}
+}
+
+func (rs *recentStates) stageComponent(g *view.Group, r *journal.Record, c *view.Component) {
+	lists := rs.newestLists[c]
+	lists.refresh(c)
+	rs.newestLists[c] = lists
+	rs.nextStaged(g, r).copyComponent(c, lists)
 }
 
 func (rs *recentStates) stageWatch(g *view.Group, r *journal.Record, d *journal.Watch) {
@@ -87,7 +100,7 @@ func componentsInMotion(g *view.Group, d *journal.Watch) iter.Seq[string] {
 func (rs *recentStates) stageGroup(g *view.Group, r *journal.Record, components iter.Seq[string]) *groupState {
 	for name := range components {
 		if c := g.Components[name]; c != nil && name != r.Event.Component {
-			rs.nextStaged(g, r).copyComponent(c)
+			rs.stageComponent(g, r, c)
 		}
 	}
 	return rs.nextStaged(g, r).copyGroup(g)
@@ -114,6 +127,9 @@ func (rs *recentStates) keepChanged(g *view.Group, r *journal.Record) {
 		}
 		rs.staged[i], rs.states[rs.nextWriteIndex] = rs.states[rs.nextWriteIndex], s
 		rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
+		if rs.nextWriteIndex == 0 {
+			clear(rs.newestLists) // or it would keep forgotten components for ever
+		}
 	}
 	rs.stagedCount = 0
 }

@@ -42,11 +42,11 @@ func (s *savedState) copyGroup(g *view.Group) *groupState {
 }
 
 // copyComponent reuses the state's memory. What the view modifies in place, and decisions read, is copied deeply.
-func (s *savedState) copyComponent(src *view.Component) {
+func (s *savedState) copyComponent(src *view.Component, lists termLists) {
 	dst, spare := &s.component, s.component
 	*dst, s.ofGroup = *src, nil
 
-	dst.Sessions, dst.Locks = copyList(spare.Sessions, src.Sessions), copyList(spare.Locks, src.Locks)
+	dst.Sessions, dst.Locks = lists.sessions, copyList(spare.Locks, src.Locks)
 	if src.Intent != nil {
 		s.intent, dst.Intent = *src.Intent, &s.intent
 	}
@@ -62,14 +62,14 @@ func (s *savedState) copyComponent(src *view.Component) {
 	}
 	if src.Handover != nil {
 		s.handover, dst.Handover = *src.Handover, &s.handover
-		detachHandover(&s.handover)
+		detachHandover(&s.handover, lists)
 	}
 }
 
 // detachHandover makes a shallow copy a deep one.
-func detachHandover(h *view.Handover) {
+func detachHandover(h *view.Handover, lists termLists) {
 	h.Stopping, h.Overlaps, h.Interruptions = slices.Clone(h.Stopping), slices.Clone(h.Overlaps), slices.Clone(h.Interruptions)
-	h.Causes, h.Ends, h.Late, h.LateReports = slices.Clone(h.Causes), slices.Clone(h.Ends), slices.Clone(h.Late), slices.Clone(h.LateReports)
+	h.Causes, h.Ends, h.Late, h.LateReports = lists.causes, lists.ends, slices.Clone(h.Late), slices.Clone(h.LateReports)
 	h.Vacancy, h.Need, h.Illness, h.Workload = clone(h.Vacancy), clone(h.Need), clone(h.Illness), clone(h.Workload)
 	h.ObservedLock, h.LockUse, h.Failures, h.Job = clone(h.ObservedLock), clone(h.LockUse), clone(h.Failures), clone(h.Job)
 }
