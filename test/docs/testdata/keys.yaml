@@ -12,6 +12,7 @@ Log.Format: "`text` or `json`."
 NATS.Embedded: Run a NATS server in this process. With `nats.url` the default is false.
 NATS.URL: URLs of your own NATS servers, separated by commas.
 NATS.Credentials: Credentials file for these servers.
+NATS.MaxStore: "The maximum size of all streams together. 0 means half of the free disk space at the first start, within 1 to 64 GiB."
 Cluster.Name: Name of the cluster, the same on all instances.
 Kubernetes.Kubeconfig: "Default: the pod's service account, or else the usual kubeconfig."
 Kubernetes.Context: "Context of the kubeconfig. Default: the current one."
@@ -35,12 +36,12 @@ Services.Namespaces: "Namespaces of these Services. Default: all."
 ServicesRule.Namespace: A namespace whose Services may follow further groups.
 ServicesRule.Groups: These groups. A name may end with `*`.
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
-Policy.Authority: "The source of truth: the `journal`, or the `backend` of a guarded target."
+Policy.Authority: "Which source decides who leads: the `journal`, or the `backend` of a target that another system writes (`guarded`)."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: LeaderFlapping is raised above this many terms within `health.window`.
-Policy.OnErase: "What to do when the leader disappears from a guarded target: `alert` or `reelect`. A map sets this per component. `restore` means `alert`."
+Policy.OnErase: "What to do when the leader's entry disappears from a guarded target: `alert` or `reelect`. `restore` is another name for `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
-Policy.Handover: "How a leader is made to yield: journald asks it (`order`, the default), or also takes its Kubernetes `lock`."
+Policy.Handover: "How a leader is made to yield. With `order` (the default), journald asks it. With `lock`, journald also takes its Kubernetes lock."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: The most health-related yields of a component within `window`.
 Health.Window: The time in which yields and terms are counted.
@@ -52,8 +53,15 @@ Target.Layout: Format of the entries, such as `json`, if the kind has several.
 Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.
 Target.Path: Path in ZooKeeper. It may contain `{component}`.
+Target.Guarded: "Set for a live Flink's own ConfigMap. journald records its leaders and applies `onErase`, but never writes its entries."
+Target.Observe: "Set to record the election in this object without writing it."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
+KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
+Limit.Bytes: The volume of events and commands per second. A single request may be as large as this value or 1 MiB, whichever is larger.
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
 Policy.Optional: "The components that need no leader while none of their candidates runs: `true` for all, or patterns such as `preview-*`. It needs a [finished upgrade](../operations/upgrade.md)."
+Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
+Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
+Retention.ForgetAfter: "How long journald still lists a candidate, component or group that has ended, if retention is on. At least 1h, or 0 for ever."
