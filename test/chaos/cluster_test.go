@@ -96,10 +96,18 @@ func (c *cluster) failf(format string, args ...any) {
 	c.t.Fail()
 }
 
-// episode runs a fault, repairs all that it has left broken, and prints the
-// figures from its beginning to the recovery. No fault is one of a healthy leader,
-// so the same workers must lead afterwards.
-func (c *cluster) episode(name string, fault func()) (f figures) {
+// episode measures a fault that is not one of a healthy leader, so the same workers must lead afterwards.
+func (c *cluster) episode(name string, fault func()) figures {
+	f := c.measure(name, fault)
+	if f.failovers > 0 {
+		c.missf("%s: %d leaders were replaced without a fault of their own", name, f.failovers)
+	}
+	return f
+}
+
+// measure runs a fault, repairs all that it has left broken, and prints the
+// figures from its beginning to the recovery.
+func (c *cluster) measure(name string, fault func()) (f figures) {
 	c.pause(c.upTo(3 * time.Second)) // to meet the renewals in any phase
 	c.log.Print(name)
 	c.meter.reset()
@@ -107,9 +115,6 @@ func (c *cluster) episode(name string, fault func()) (f figures) {
 		f = c.meter.take()
 		c.total.add(f)
 		c.log.Printf("RESULT %s: %s", name, f)
-		if f.failovers > 0 {
-			c.missf("%s: %d leaders were replaced without a fault of their own", name, f.failovers)
-		}
 	}()
 
 	fault()

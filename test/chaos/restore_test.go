@@ -42,10 +42,11 @@ func (j *journald) beginRetention() {
 	})
 }
 
-// loseAndRestore keeps the lost disks under the name NAME.lost.
+// loseAndRestore keeps the lost disks under the name NAME.lost. Any worker may lead afterwards:
+// a former leader may have died in the lost time, so the first election does not wait for it.
 func (j *journald) loseAndRestore() {
 	j.pause(j.upTo(2 * time.Second))
-	j.episode("the loss of all data", func() {
+	j.measure("the loss of all data", func() {
 		lostAt, restorer := time.Now(), j.members[0]
 		j.stop(syscall.SIGKILL, j.members...)
 		for _, h := range j.members {
