@@ -2,6 +2,7 @@ package verify
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,6 +42,17 @@ func TestSavedStatesShareUnchangedLists(t *testing.T) {
 		save()
 	}
 	require.Zero(t, states.newestLists[forgotten])
+}
+
+func TestRefreshedListsLeaveEarlierCopiesAlone(t *testing.T) {
+	versions := [][]int{{1}, {1, 2}, {1, 2, 3}, {1, 2}, {1, 2, 4}, {2, 4, 5}, nil}
+	var copies [][]int
+	var saved []int
+	for _, current := range versions {
+		saved = refreshed(saved, current, slices.Equal)
+		copies = append(copies, saved)
+	}
+	require.Equal(t, versions, copies)
 }
 
 func TestEachFieldOfASessionIsCompared(t *testing.T) {
