@@ -121,7 +121,7 @@ func (r *Recorder) findService(key Key) (found, mayReplace bool) {
 // isOtherHolder reports whether the lock names a holder that can't be that of the newest
 // term, however close their times are.
 func (r *Recorder) isOtherHolder(ctx context.Context, e *Election, last *electionState) (isOther bool) {
-	if e.Leader == nil || e.Leader.Session == last.lockSession || (e.Replayed && e.Since.Before(last.lastChangeAt)) {
+	if e.Leader == nil || e.Leader.Session == last.lockSession {
 		return false
 	}
 	holder := e.filledLeader(ctx)
@@ -129,9 +129,17 @@ func (r *Recorder) isOtherHolder(ctx context.Context, e *Election, last *electio
 		c := v.Group(e.Group).Components[e.Component]
 		terms, _ := c.TermHistory()
 		isOther = c.Handover != nil && c.Handover.LockHasNames && len(terms) > 0 &&
-			terms[0].ID != holder.Session && !view.HoldsLock(terms[0].Candidate, holder)
+			terms[0].ID != holder.Session && !view.HoldsLock(terms[0].Candidate, holder) &&
+			(!e.Replayed || last.mayPrecede(e.Since, terms[0]))
 	})
 	return isOther
+}
+
+// mayPrecede reports whether the newest term may be over by the time of an acquisition. A service's
+// stop is dated when it is stored, unless it is very late, so the next holder can seem a little earlier.
+func (s *electionState) mayPrecede(acquired time.Time, term view.Session) bool {
+	began := cmp.Or(term.Period().Since, s.lastChangeAt) // an unconfirmed term has no period
+	return !acquired.Before(began) && !acquired.Before(s.lastChangeAt.Add(-view.SameHoldingWithin))
 }
 
 // covers reports whether a service's newest term accounts for the state of the

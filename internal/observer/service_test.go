@@ -245,6 +245,52 @@ func TestOtherHolderIsNoEarlierHolding(t *testing.T) {
 	})
 }
 
+// journald was frozen, so it stores a service's stop only after the next holder, which it then replays, has taken the lock.
+func TestReplayedHolderFollowsALateStop(t *testing.T) {
+	for name, c := range map[string]struct {
+		term, acquiredAgo time.Duration
+		want              []string
+	}{
+		"just before the stop is stored": {time.Minute, 100 * time.Millisecond, []string{"silent", "a"}},
+		"before a short term":            {time.Second, 2 * time.Second, []string{"a"}},
+		"long before the stop":           {time.Minute, 50 * time.Second, []string{"a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				j := observertest.InMemory(t)
+				r := j.Recorder("kubernetes")
+				report(j, "a", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{lock.Component}})
+				reportTerm(j, "a")
+				record(t, r, heldBy("a_1", "1", time.Now()))
+				sleep.For(t.Context(), c.term)
+				report(j, "a", &journal.Revoke{Session: "own-a", Reason: "shutdown"})
+
+				other := heldBy("silent", "2", time.Now().Add(-c.acquiredAgo))
+				other.Replayed, other.NoChangesMissed = true, true
+				record(t, j.Recorder("kubernetes"), other)
+				require.Equal(t, c.want, holders(j))
+			})
+		})
+	}
+}
+
+// A term without a confirmation has no start to compare an acquisition with.
+func TestReplayedHolderFollowsNoUnconfirmedTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := observertest.InMemory(t)
+		r := j.Recorder("kubernetes")
+		report(j, "a", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{lock.Component}})
+		earlier := heldBy("silent", "1", time.Now())
+		sleep.For(t.Context(), time.Second)
+		report(j, "a", &journal.Grant{Candidate: "a", Session: "own-a"})
+		record(t, r, heldBy("a_1", "2", time.Now()))
+
+		earlier.Replayed, earlier.NoChangesMissed = true, true
+		record(t, j.Recorder("kubernetes"), earlier)
+		require.Equal(t, []string{"a"}, holders(j))
+	})
+}
+
 func TestOvertakenHoldingIsUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := observertest.InMemory(t)
