@@ -38,6 +38,7 @@ type activeRun struct {
 	retryAt          time.Time // after an error, time of the next attempt to save a snapshot
 
 	isSaving   bool       // a snapshot is being saved
+	saveBegan  time.Time  // of that snapshot
 	saveResult chan error // receives the result of saving the snapshot
 
 	// storeCtx is the context for seals. It outlives programCtx by
@@ -60,7 +61,7 @@ func (r *activeRun) run(programCtx context.Context) error {
 	for {
 		var err error
 		select {
-		case batch := <-r.batches:
+		case batch := <-r.incoming():
 			err = r.apply(batch)
 		case saveErr := <-r.saveResult:
 			err = r.handleSaveResult(ctx, saveErr)
@@ -85,6 +86,15 @@ func (r *activeRun) run(programCtx context.Context) error {
 			return err
 		}
 	}
+}
+
+// incoming returns the channel of the records, or nil while they have to wait. A keeper that catches up, as after an
+// import, reads faster than it saves. If it read on, it would skip most snapshots, and queries about the past would be slow.
+func (r *activeRun) incoming() <-chan []journal.Record {
+	if r.isSaving && r.hasEnoughRecords(r.opts.Every) && time.Since(r.saveBegan) < maxSaveWait {
+		return nil
+	}
+	return r.batches
 }
 
 // follow reads the journal and passes its records to run.
@@ -149,12 +159,15 @@ func (r *activeRun) seal(batch []journal.Record) error {
 	return nil
 }
 
-// isSnapshotDue reports whether to take a snapshot now. The condition on bytes
-// keeps the snapshots of a large view from growing faster than the journal.
+// isSnapshotDue reports whether to take a snapshot now.
 func (r *activeRun) isSnapshotDue(minRecords uint64) bool {
-	hasEnoughRecords := r.newRecords >= minRecords
-	hasEnoughBytes := r.newRecordBytes > r.lastSnapshotSize
-	return !r.isSaving && hasEnoughRecords && hasEnoughBytes && time.Now().After(r.retryAt)
+	return !r.isSaving && r.hasEnoughRecords(minRecords) && time.Now().After(r.retryAt)
+}
+
+// hasEnoughRecords reports whether the new records are worth a snapshot. The condition on
+// bytes keeps the snapshots of a large view from growing faster than the journal.
+func (r *activeRun) hasEnoughRecords(minRecords uint64) bool {
+	return r.newRecords >= minRecords && r.newRecordBytes > r.lastSnapshotSize
 }
 
 // takeSnapshot copies the view, and saves the copy in the background.
@@ -164,7 +177,7 @@ func (r *activeRun) takeSnapshot() error {
 		return err
 	}
 
-	r.isSaving = true
+	r.isSaving, r.saveBegan = true, time.Now()
 	r.lastSnapshotSize = snapshot.Bytes
 	r.newRecords = 0
 	r.newRecordBytes = 0

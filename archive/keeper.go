@@ -95,6 +95,8 @@ const (
 	checkInterval = time.Second
 	// settleTime lets the elections after a takeover go ahead of its snapshot.
 	settleTime = 5 * time.Second
+	// maxSaveWait limits the time for which a slow save delays the sealing of later records.
+	maxSaveWait = 5 * time.Second
 	// shutdownTimeout limits the time for the final seal, and for storing a small snapshot.
 	shutdownTimeout = 5 * time.Second
 	// maxRetryDelay caps the backoff after an error.

@@ -256,7 +256,49 @@ func TestFailingStore(t *testing.T) {
 	}
 }
 
-// At the end the keeper gives up a hanging store after the shutdown timeout.
+// distantJetStream takes a second to open the object store.
+type distantJetStream struct{ jetstream.JetStream }
+
+func (s distantJetStream) ObjectStore(ctx context.Context, bucket string) (jetstream.ObjectStore, error) {
+	<-time.After(time.Second)
+	return s.JetStream.ObjectStore(ctx, bucket)
+}
+
+// smallBatches passes on a hundred records at a time.
+type smallBatches struct{ archive.Log }
+
+func (s smallBatches) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	return s.Log.Follow(ctx, from, func(batch []journal.Record) error {
+		for part := range slices.Chunk(batch, 100) {
+			if err := fn(part); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func TestKeeperSkipsNoSnapshotWhileItCatchesUp(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		w := newTestArchive(t)
+		store, err := archive.New(distantJetStream{w.log.JetStream()}, archive.Options{Records: w.log, MaxBytes: 1 << 20, Logger: w.logger})
+		require.NoError(t, err)
+		w.append(3000)
+		seal := &recordingSealer{}
+		k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store, Log: smallBatches{w.log}})
+		seal.await(t, 3001)
+		k.stop()
+
+		var previous uint64
+		for _, s := range w.list() {
+			require.LessOrEqual(t, s.Sequence-previous, uint64(700), "the records before the snapshot at %d", s.Sequence)
+			previous = s.Sequence
+		}
+		require.Greater(t, previous, uint64(2300))
+	})
+}
+
+// A hanging store delays the sealing only briefly, and at the end the keeper gives it up after the shutdown timeout.
 func TestHangingStore(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		w := newTestArchive(t)
@@ -264,12 +306,14 @@ func TestHangingStore(t *testing.T) {
 		store, err := archive.New(slow, archive.Options{Records: w.log, MaxBytes: 1 << 20, Logger: w.logger})
 		require.NoError(t, err)
 		seal := &recordingSealer{}
-		k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store})
+		k := w.startKeeper(archive.KeeperOptions{Every: 500, Sealer: seal, Store: store, Log: smallBatches{w.log}})
 		w.append(1)
 		seal.await(t, 2)
 		slow.hang.Store(true)
-		w.append(999)
-		seal.await(t, 1001)
+		began := time.Now()
+		w.append(2999)
+		seal.await(t, 3001)
+		require.Less(t, time.Since(began), 10*time.Second)
 		k.stop()
 	})
 }

@@ -19,7 +19,6 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/server"
@@ -144,7 +143,7 @@ func takeSnapshots(b *testing.B, l *stream.Log, size uint64) {
 	logger := slog.New(slog.DiscardHandler)
 	store, err := archive.New(l.JetStream(), archive.Options{Records: l, MaxBytes: 100 << 20, Logger: logger})
 	require.NoError(b, err)
-	done := &lastSeal{b: b, store: store, last: size, reached: make(chan struct{})}
+	done := &lastSeal{last: size, reached: make(chan struct{})}
 	keeper, err := archive.NewKeeper(archive.KeeperOptions{
 		Store: store, Log: l, Active: func() bool { return true }, Newest: func() bool { return true }, Sealer: done, Logger: logger,
 	})
@@ -162,12 +161,8 @@ func takeSnapshots(b *testing.B, l *stream.Log, size uint64) {
 	b.Logf("%d snapshots were made in %s, the newest of %d bytes", len(snapshots), time.Since(began).Round(time.Second), newest.Bytes)
 }
 
-// lastSeal reports when the keeper has reached the end of the journal. It holds the keeper back while a snapshot is being
-// saved, since the keeper would otherwise read on much faster than any journal is written, and skip most snapshots.
+// lastSeal reports when the keeper has reached the end of the journal.
 type lastSeal struct {
-	b       *testing.B
-	store   *archive.Store
-	saved   uint64 // sequence of the newest snapshot
 	last    uint64
 	reached chan struct{}
 	once    sync.Once
@@ -175,20 +170,7 @@ type lastSeal struct {
 
 func (e *lastSeal) Begin(context.Context) (uint64, error) { return 0, nil }
 
-func (e *lastSeal) Seal(ctx context.Context, _ []journal.Record, v *view.View) error {
-	const maxLead = 75_000 // halfway between the snapshot that is being saved and the next one
-	if v.Sequence() > e.saved+maxLead {
-		isSaved := wait.For{}.Holds(func() bool {
-			if all, err := e.store.List(ctx); err == nil && len(all) > 0 {
-				e.saved = all[len(all)-1].Sequence
-			}
-			return v.Sequence() <= e.saved+maxLead
-		})
-		if !isSaved {
-			e.b.Errorf("no snapshot has followed the one of record %d", e.saved)
-			e.saved = e.last
-		}
-	}
+func (e *lastSeal) Seal(_ context.Context, _ []journal.Record, v *view.View) error {
 	if v.Sequence() == e.last {
 		e.once.Do(func() { close(e.reached) })
 	}
