@@ -75,6 +75,25 @@ func TestReviewsAreNoWrites(t *testing.T) {
 	}
 }
 
+func TestFormerLeaderCannotRunCommandsOverWebSockets(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	term := newTerm(0)
+	term.extend(time.Now().Add(-time.Hour))
+	client, err := rest.HTTPClientFor(term.Gate(&rest.Config{}))
+	require.NoError(t, err)
+
+	for _, action := range []string{"exec?command=promote", "attach", "portforward"} {
+		_, err := client.Get(server.URL + "/api/v1/namespaces/shop/pods/db-0/" + action) //nolint:bodyclose // it is not sent
+		require.ErrorIs(t, err, ErrLost, action)
+	}
+	for _, read := range []string{"db-0/log", "exec"} {
+		response, err := client.Get(server.URL + "/api/v1/namespaces/shop/pods/" + read)
+		require.NoError(t, err, read)
+		require.NoError(t, response.Body.Close())
+	}
+}
+
 func TestOnlyAPausingHolderIsCreditedWithAnOutage(t *testing.T) {
 	for text, want := range map[string]int64{
 		`{"renewed": 7, "pauses": true}`: 57,

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -71,10 +72,15 @@ func (g *gate) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
+// podStream matches the requests that act inside a pod. Over WebSockets they have the method GET.
+var podStream = regexp.MustCompile(`/api/v1/namespaces/[^/]+/pods/[^/]+/(exec|attach|portforward)$`)
+
 // isWrite leaves out the reviews by which a metrics server checks its clients.
 func isWrite(r *http.Request) bool {
-	return r.Method != http.MethodGet && r.Method != http.MethodHead &&
-		!strings.Contains(r.URL.Path, "/apis/authentication.k8s.io/") &&
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		return podStream.MatchString(r.URL.Path)
+	}
+	return !strings.Contains(r.URL.Path, "/apis/authentication.k8s.io/") &&
 		!strings.Contains(r.URL.Path, "/apis/authorization.k8s.io/")
 }
 
