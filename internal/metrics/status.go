@@ -61,10 +61,10 @@ func statusMetrics() []stateMetric {
 					send(boolToFloat(a.Fault != ""))
 				}
 			}),
-		stateGauge("leader_unknown", "1 for each component with a leader that is not known.",
+		stateGauge("leader_unknown", "1 for each component for which journald can't tell who leads.",
 			collectUnknownLeaders, "group", "component"),
 		stateGauge("stream_has_leader",
-			"1 if a leader with a majority answers for the journal or bucket, else 0.",
+			"1 if the NATS stream has a Raft leader that responds and has a majority, else 0.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) { send(boolToFloat(len(s.Copies) > 0), s.Name) }),
 			"stream"),
 		stateGauge("copies_wanted", "Number of copies that the journal or bucket should have.",

@@ -35,12 +35,12 @@ func newTargetCollector() *targetCollector {
 		drift: newDesc("target_drift_total", "Changes to the target not made by journald.",
 			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Attempts to write the current leader while the target is out of sync; "+
-				"the highest number of any component.",
+			"Attempts to write the current leader to a target that is still out of sync. "+
+				"With several components, this is the maximum.",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
-			"Time of the last failed attempt to write a change that the target still lacks, "+
-				"for any component; 0 if there is none.",
+			"Time of the last failed write to the target. "+
+				"It returns to 0 once the changes that failed have been written.",
 			"group", "target"),
 		outOfSync: newDesc("target_out_of_sync_seconds",
 			"Time since the target has been out of sync; the longest of any component.",

@@ -23,7 +23,8 @@ const httpIntroduction = `# HTTP routes
 these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
 
 With access control on, a request needs [the right](../operations/security.md#roles) for the group and the component in its path.
-"Filtered" means that the answer has only what the sender may read. "By event" means that [each event](rights.md) is checked.
+"Filtered" means that the answer has only what the sender may read. "By event" means that the right
+[depends on the events](rights.md) that the request stores.
 The health probes are public, although their verbose answer names the cluster's members.
 
 | route | purpose | right |

@@ -27,41 +27,43 @@ ObserveStore.Exclude: Subtrees of `prefix` to leave out, such as `locks` or `ser
 ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
 ObserveZooKeeper.Exclude: Subtrees of `path` to leave out, such as `locks` or `test-*`.
 ObserveZooKeeper.Group: "Group of the elections. Default: `zookeeper`."
+ObserveStore.Credentials: File with user:password. Under `observe.consul`, the file has the token instead.
+OIDCAuth.Clients: The client IDs of other applications whose ID tokens journald accepts. An ID may end with `*`.
 ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
 ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: A namespace whose Services may follow further groups.
-ServicesRule.Groups: These groups. A name may end with `*`.
+ServicesRule.Namespace: A namespace whose Services may follow leaders outside the group of the same name.
+ServicesRule.Groups: The groups that these Services may follow. A name may end with `*`.
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
-Policy.Authority: "Which source decides who leads: the `journal`, or the `backend` of a target that another system writes (`guarded`)."
+Policy.Authority: "With `journal`, the journal decides who leads. With `backend`, journald takes the leader from a guarded target, which another system writes."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: LeaderFlapping is raised above this many terms within `health.window`.
-Policy.OnErase: "What to do when the leader's entry disappears from a guarded target: `alert` or `reelect`. `restore` is another name for `alert`. A map sets this per component."
+Policy.OnErase: "What to do when the leader's entry disappears from a guarded target: `alert` or `reelect`. The default, `restore`, means the same as `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
-Policy.Handover: "How a leader is made to yield. With `order` (the default), journald asks it. With `lock`, journald also takes its Kubernetes lock."
+Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: The most health-related yields of a component within `window`.
 Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
-Lease.RenewEvery: Base interval of heartbeats. In a managed group, leaders use 0.6 times this interval, and standbys 1.5 times.
+Lease.RenewEvery: The interval of heartbeats. A managed group multiplies it by 0.6 for leaders and by 1.5 for standbys.
 Group.Name: Name of the group.
 Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
 Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.
 Target.Path: Path in ZooKeeper. It may contain `{component}`.
-Target.Guarded: "Set for a live Flink's own ConfigMap. journald records its leaders and applies `onErase`, but never writes its entries."
+Target.Guarded: "Set this for a ConfigMap that a running Flink writes itself. journald records the leaders there and applies `onErase`, but never writes a leader's entry."
 Target.Observe: "Set to record the election in this object without writing it."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
-Limit.Bytes: The volume of events and commands per second. A single request may be as large as this value or 1 MiB, whichever is larger.
+Limit.Bytes: Bytes of events and commands per second. This also limits the size of one request, but never to less than 1 MiB.
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
-Policy.Optional: "The components that need no leader while none of their candidates runs: `true` for all, or patterns such as `preview-*`. It needs a [finished upgrade](../operations/upgrade.md)."
+Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`. This key needs a [finished upgrade](../operations/upgrade.md)."
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
 Retention.ForgetAfter: "How long journald still lists a candidate, component or group that has ended, if retention is on. At least 1h, or 0 for ever."

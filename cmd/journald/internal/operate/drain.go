@@ -60,7 +60,7 @@ func newDrain(r *cli.Remote) *cobra.Command {
 			"  journald drain --host node-7 --off --reason \"powered off by IPMI\"\n"+
 			"  journald drain jm-2 --reason \"kernel update\" --group flink-prod --for 2h")
 	c.Flags().StringVar(&d.group, "group", "", "only in this group")
-	c.Flags().BoolVar(&d.isOff, "off", false, "the host is powered off: end its terms at once")
+	c.Flags().BoolVar(&d.isOff, "off", false, "the host is powered off: end its terms early")
 	c.Flags().Lookup("id").Hidden = true
 	d.addUntilFlags(c)
 	c.ValidArgsFunction = cobra.NoFileCompletions

@@ -28,9 +28,9 @@ groups:
         annotations:
           summary: "No leader of {{ $labels.group }}{{ with $labels.component }}/{{ . }}{{ end }} is known to work"
           description: >-
-            An observer can't read its store, or the keys there don't prove that a leader works. When a store is down, its leaders
-            usually stop too. `journald check {{ $labels.group }}` names the elections, and `journald status` has the observer's
-            error.
+            journald can't read the lock store that it observes, such as etcd, or can't tell from the lock whether the leader is running.
+            When a store is down, its leaders usually stop too. `journald check {{ $labels.group }}` names the elections, and `journald
+            status` has the observer's error.
       - alert: LockAbandoned
         expr: 'max without (name) (journald:alerts_open{name="LockAbandoned"})'
         labels: {severity: warning}
@@ -69,8 +69,8 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
           description: >-
-            The leader has its term, but the targets still publish the previous leader. Check the new leader's log. `journald
-            transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
+            A new leader was elected, but until it confirms its address, the targets publish the previous leader. Check the new leader's
+            log. `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
       - alert: TwoHolders
         expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
         labels: {severity: critical}
@@ -85,8 +85,9 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
           description: >-
-            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{ $labels.component }}`
-            names both holders. Make sure that the older holder has stopped.
+            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{ $labels.component }}` names
+            both holders. Make sure that the older holder has stopped, since the alert clears after `health.window` even if that holder
+            still works.
       - alert: LeaderFlapping
         expr: 'max without (name) (journald:alerts_open{name="LeaderFlapping"})'
         labels: {severity: warning}
@@ -120,8 +121,8 @@ groups:
         annotations:
           summary: "A command for {{ $labels.group }}/{{ $labels.component }} was not carried out"
           description: >-
-            A transfer had no successor, or a command was not approved in time. `journald check` has the reason. Repeat the command
-            if it is still needed.
+            A transfer had no successor, or a command was not approved in time. `journald check` has the reason. Repeat the command if it is
+            still needed. The alert clears after an hour.
       - alert: YieldIgnored
         expr: 'max without (name) (journald:alerts_open{name="YieldIgnored"})'
         labels: {severity: warning}
@@ -137,9 +138,9 @@ groups:
         annotations:
           summary: "The journal has lost records"
           description: >-
-            {{ $labels.instance }} has applied records that are no longer in the journal, or the journal's newest sequence fell. The
-            storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's elections, keep
-            the data directories, and follow the manual's section on damaged files. `journald verify` lists the faults.
+            {{ $labels.instance }} finds that records which it has already read are missing from the journal, or that the last sequence
+            number has gone down. The storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's
+            elections, keep the data directories, and follow the manual's section on damaged files. `journald verify` lists the faults.
       - alert: SealingStalled
         expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
         for: 5m
@@ -168,17 +169,17 @@ groups:
         annotations:
           summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
           description: >-
-            No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and
-            `/readyz?verbose` of each instance have the reason. The alert also fires if Prometheus can't scrape journald. After you
-            remove one of several installations, it ends within a day.
+            No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and `/readyz?verbose` of
+            each instance have the reason. The alert also fires if Prometheus can't scrape journald. If you uninstall one of several
+            journald installations, its alert clears within a day.
       - alert: NoSuccessor
         expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
           description: >-
-            Unless the service was uninstalled, check why it does not start. This warning exists only in a journal whose upgrade
-            from 0.5.0 or older is unfinished. Newer rules raise the critical alert NoLeader instead.
+            Unless the service was uninstalled, check why it does not start. You see this warning only until you finish an upgrade from
+            0.5.0 or older. After that, journald raises NoLeader instead.
       - alert: LeaderUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
@@ -208,8 +209,8 @@ groups:
         annotations:
           summary: "All agents of {{ $labels.group }} are silent"
           description: >-
-            All stopped reporting within `health.staleAfter` of each other, which suggests a common cause such as the network. So
-            journald replaces no silent leader.
+            All agents stopped reporting at about the same time. That suggests a common cause such as the network, so journald does not
+            replace the group's leaders for being silent.
       - alert: LeaderSilent
         expr: 'max without (name) (journald:alerts_open{name="LeaderSilent"})'
         labels: {severity: critical}
@@ -266,9 +267,9 @@ groups:
           summary: "The member {{ $labels.member }} is unreachable"
           description: >-
             At least one instance can't reach it, so the next failure may cost the majority. Start it again, or repair the network.
-            If its machine is lost, start a replacement. If that has a new name, then run `journald member remove
-            {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}`. `journald status`
-            shows which members each instance reaches.
+            If its machine is lost, start a replacement. If the replacement has another name, drop the lost member with
+            `journald member remove {{ $labels.member | reReplaceAll "^[-=].*|.*[^-A-Za-z0-9_.:].*" "MEMBER" }}`.
+            `journald status` shows which members each instance reaches.
       - alert: CopiesMissing
         expr: min without (instance, pod) (journald_copies_reachable - journald_copies_wanted) < 0
         for: 5m
@@ -313,8 +314,8 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            The observer can't read these elections. This is only a warning, because they expect no leader or already have critical
-            alerts. Check the observed system, and journald's credentials and rights in it. `journald status` has the error.
+            The observer can't read these elections. This is only a warning, because each of them needs no leader or already has a critical
+            alert. Check the observed system, and journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0
         for: 2m
