@@ -26,6 +26,9 @@ const (
 	maxExcused = 7 * time.Second
 	// lastSeenWithin is the age of journald's last note that it observes, when it is killed.
 	lastSeenWithin = 6*time.Second + tolerance
+	// slowHeartbeat is how much older the heartbeats in that note can be in the observed namespace,
+	// whose candidates send one every 5 s instead of every second.
+	slowHeartbeat = 4 * time.Second
 	// findsWithin is the time to find a server again that has returned.
 	findsWithin = 7 * time.Second
 	// alertWithin is the delay of an alert, and of its end.
@@ -62,6 +65,7 @@ func moment(t time.Time) span  { return span{t, t} }
 // entry is an entry of `journald replay`.
 type entry struct {
 	What, Group, Component, Name string
+	Target                       string
 	Time, Since, BoundedUntil    time.Time
 	Lasted                       policy.Duration
 	AtLeast                      bool
@@ -334,6 +338,10 @@ func (t *trial) compareAt(at time.Time, outages []span) string {
 			since = since.widened(max(lockLife+2*tolerance-findsWithin, 0), 0)
 		} else if t.store == t.w.apiServer && strings.HasSuffix(t.name, "-skewed") {
 			since = since.widened(lockLife, 0)
+		}
+		lacksHeartbeats := func(n entry) bool { return n.Target == "heartbeats" && n.span().has(at) }
+		if t.store == t.w.apiServer && slices.ContainsFunc(t.unobserved, lacksHeartbeats) {
+			since = since.widened(0, slowHeartbeat)
 		}
 		t.total.unknown += compareEvery
 		if t.couldNotKnow(since) {
