@@ -36,7 +36,7 @@ func newTargetCollector() *targetCollector {
 			"group", "target"),
 		attempts: newDesc("target_attempts",
 			"Attempts to write the current leader to a target that is still out of sync. "+
-				"With several components, this is the maximum.",
+				"It is the highest count among the target's components.",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
 			"Time of the last failed write to the target. "+

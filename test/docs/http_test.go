@@ -22,9 +22,10 @@ const httpIntroduction = `# HTTP routes
 [openapi.json](../../server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
 these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
 
-With access control on, a request needs [the right](../operations/security.md#roles) for the group and the component in its path.
-"Filtered" means that the answer has only what the sender may read. "By event" means that the right
-[depends on the events](rights.md) that the request stores.
+With access control on, the sender needs the [permission](../operations/security.md#roles) in the last column,
+for the group and component that the path names.
+"Filtered" means that the answer has only what the sender may read. "By event" means that the permission
+[depends on the events](rights.md) that the request concerns.
 The health probes are public, although their verbose answer names the cluster's members.
 
 | route | purpose | right |

@@ -69,8 +69,9 @@ spec:
           annotations:
             summary: "The leader of {{ $labels.group }}/{{ $labels.component }} can't be recorded"
             description: >-
-              An observer has found this lock in a group where journald elects, so its holder is not published. Move the managed
-              components, such as those of `journald run`, to another group, and set `election: external` for this group.
+              A group can't mix managed and observed elections. journald elects in this group, so it does not publish the holder of the lock
+              that an observer has found. Move the managed components, such as those of `journald run`, to another group, and set `election:
+              external` for this group.
         - alert: RunFailed
           expr: 'max without (name) (journald:alerts_open{name="RunFailed"})'
           labels: {severity: critical}
@@ -85,16 +86,17 @@ spec:
           annotations:
             summary: "The terms of a candidate in {{ $labels.group }} keep failing"
             description: >-
-              The candidate is passed over until its cooldown ends, even if its checks pass, unless nobody else can lead. `journald
-              check {{ $labels.group }}` names it and its error.
+              Until the candidate's cooldown ends, journald elects it only if nobody else can lead. Passing its checks does not change that.
+              `journald check {{ $labels.group }}` names it and its error.
         - alert: GrantedUnconfirmed
           expr: 'max without (name) (journald:alerts_open{name="GrantedUnconfirmed"})'
           labels: {severity: warning}
           annotations:
             summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
             description: >-
-              A new leader was elected, but until it confirms its address, the targets publish the previous leader. Check the new leader's
-              log. `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another candidate.
+              A new leader was elected, but until it confirms its address, the targets normally keep the previous leader. Check the new
+              leader's log. `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another
+              candidate.
         - alert: TwoHolders
           expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
           labels: {severity: critical}
@@ -135,10 +137,10 @@ spec:
           annotations:
             summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
             description: >-
-              A JobManager keeps renewing the lock, but has not confirmed this component (FLINK-40114). Clients find no leader, and
-              Flink erases entries written by others. Add the plug-in journald-flink to Flink's lib folder, set `onErase: reelect`, or
-              restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component }}` shows the lock's holder, and
-              when the leader disappeared.
+              A JobManager keeps renewing the lock, but has not confirmed this component (FLINK-40114). Clients find no leader. Writing the
+              address into the ConfigMap yourself does not help, because Flink erases it. Add the plug-in journald-flink to Flink's lib
+              folder, set `onErase: reelect`, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component }}` shows
+              the lock's holder, and when the leader disappeared.
         - alert: OrderDropped
           expr: 'max without (name) (journald:alerts_open{name="OrderDropped"})'
           labels: {severity: warning}
@@ -153,8 +155,8 @@ spec:
           annotations:
             summary: "The leader of {{ $labels.group }}/{{ $labels.component }} was told to step down and still leads"
             description: >-
-              The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the process, or replace the
-              pending yield with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
+              The agent's onYield hook fails or has no effect. The agent's log has the error. Restart the leader's process, or send a new
+              request to step down with `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...`.
         - alert: JournalHole
           expr: (journald_applied_sequence offset 1m) > journald_log_last_sequence or resets(journald_log_last_sequence[15m]) > 0
           for: 1m
@@ -180,9 +182,9 @@ spec:
           annotations:
             summary: "The journal contains a record that can't be read"
             description: >-
-              The record is kept and has no effect, so journald may report the wrong leaders. /readyz?verbose on
-              {{ $labels.instance }} names the newest such record. If a newer journald wrote it, upgrade this instance. Otherwise it
-              was published directly on NATS, since the API would have refused it.
+              The record is kept and has no effect, so journald may report the wrong leaders. /readyz?verbose on {{ $labels.instance }} names
+              the newest such record. If a newer journald wrote it, upgrade this instance. Otherwise somebody must have published it directly
+              on NATS: the API accepts no such record.
         - alert: ProjectorStale
           expr: >-
             journald:down
@@ -194,16 +196,16 @@ spec:
             summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
             description: >-
               No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and `/readyz?verbose` of
-              each instance have the reason. The alert also fires if Prometheus can't scrape journald. If you uninstall one of several
-              journald installations, its alert clears within a day.
+              each instance have the reason. The alert also fires if Prometheus can't scrape journald. So if you uninstall one of several
+              journald installations, the alert fires for it, and clears within a day.
         - alert: NoSuccessor
           expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
             description: >-
-              Unless the service was uninstalled, check why it does not start. You see this warning only until you finish an upgrade from
-              0.5.0 or older. After that, journald raises NoLeader instead.
+              Unless the service was uninstalled, check why it does not start. This warning exists only in a journal from 0.5.0 or older whose
+              upgrade you have not finished. Other journals raise NoLeader instead.
         - alert: LeaderUnhealthy
           expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
           labels: {severity: critical}
@@ -338,8 +340,8 @@ spec:
           annotations:
             summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
             description: >-
-              The observer can't read these elections. This is only a warning, because each of them needs no leader or already has a critical
-              alert. Check the observed system, and journald's credentials and rights in it. `journald status` has the error.
+              The observer can't read these elections. Any of them that needs a leader raises a critical alert of its own. Check the observed
+              system, and journald's credentials and rights in it. `journald status` has the error.
         - alert: CredentialsUnreadable
           expr: journald_credentials_unreadable > 0
           for: 2m

@@ -12,7 +12,7 @@ Log.Format: "`text` or `json`."
 NATS.Embedded: Run a NATS server in this process. With `nats.url` the default is false.
 NATS.URL: URLs of your own NATS servers, separated by commas.
 NATS.Credentials: Credentials file for these servers.
-NATS.MaxStore: "The maximum size of all streams together. 0 means half of the free disk space at the first start, within 1 to 64 GiB."
+NATS.MaxStore: "The maximum size of all streams together. The default is half of the disk space that is free at the first start, but at least 1 GiB and at most 64 GiB."
 Cluster.Name: Name of the cluster, the same on all instances.
 Kubernetes.Kubeconfig: "Default: the pod's service account, or else the usual kubeconfig."
 Kubernetes.Context: "Context of the kubeconfig. Default: the current one."
@@ -35,35 +35,36 @@ ObservePatroni.Credentials: File with user:password for etcd, or with the token 
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: A namespace whose Services may follow leaders outside the group of the same name.
-ServicesRule.Groups: The groups that these Services may follow. A name may end with `*`.
+ServicesRule.Namespace: A namespace. By default its Services may follow only the group that is named after it.
+ServicesRule.Groups: Further groups that these Services may follow. A name may end with `*`.
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
-Policy.Authority: "With `journal`, the journal decides who leads. With `backend`, journald takes the leader from a guarded target, which another system writes."
+Policy.Authority: "Which source journald believes about who leads. With `journal`, it is the events. With `backend`, it is a target with `guarded: true`, which Flink writes."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: LeaderFlapping is raised above this many terms within `health.window`.
-Policy.OnErase: "What to do when the leader's entry disappears from a guarded target: `alert` or `reelect`. The default, `restore`, means the same as `alert`. A map sets this per component."
+Policy.OnErase: "What to do when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is another name for `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
-Health.MaxYields: The most health-related yields of a component within `window`.
+Health.MaxYields: How often within `window` journald may make a component's leader step down (yield) for failed checks.
 Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
-Lease.RenewEvery: The interval of heartbeats. A managed group multiplies it by 0.6 for leaders and by 1.5 for standbys.
+Lease.RenewEvery: The base interval of heartbeats. In a managed group, leaders use 60 % of it (3 s by default), and standbys 150 %.
 Group.Name: Name of the group.
 Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
 Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.
 Target.Path: Path in ZooKeeper. It may contain `{component}`.
-Target.Guarded: "Set this for a ConfigMap that a running Flink writes itself. journald records the leaders there and applies `onErase`, but never writes a leader's entry."
-Target.Observe: "Set to record the election in this object without writing it."
+Target.Guarded: "Set this for a ConfigMap that a running Flink writes itself. journald reads the leaders from it and applies `onErase`, but never writes a leader to it."
+Notifications.GroupWait: journald collects changes, and sends them as one message once none has arrived for this long. No change waits longer than ten times this value.
+Target.Observe: "If true, journald only reads this object, and records its election in the journal."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
-Limit.Bytes: Bytes of events and commands per second. This also limits the size of one request, but never to less than 1 MiB.
+Limit.Bytes: Bytes of events and commands per second. One request may be as large as this value or 1 MiB, whichever is larger.
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
 Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`. This key needs a [finished upgrade](../operations/upgrade.md)."
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
-Retention.ForgetAfter: "How long journald still lists a candidate, component or group that has ended, if retention is on. At least 1h, or 0 for ever."
+Retention.ForgetAfter: "With retention on, how long journald still lists a candidate, component or group that has ended. The minimum is 1h, and 0 means no limit."
