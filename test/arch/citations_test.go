@@ -41,16 +41,16 @@ func TestCitedRulesExist(t *testing.T) {
 	}
 }
 
-// documentedRules returns the names in the tables of docs/internals/rules.md.
+// documentedRules returns the bold names in docs/internals/rules.md.
 func documentedRules(t *testing.T, root fs.FS) (rules []string) {
 	t.Helper()
 	text, err := fs.ReadFile(root, "docs/internals/rules.md")
 	require.NoError(t, err)
 	decisions, invariants, found := strings.Cut(string(text), "\n## Invariants\n")
 	require.True(t, found)
-	row := regexp.MustCompile(`(?m)^\| \*\*([A-Za-z]+)\*\* \|`)
+	bold := regexp.MustCompile(`\*\*([A-Z][A-Za-z]+)\*\*`)
 	for kind, section := range map[string]string{"rule": decisions, "invariant": invariants} {
-		for _, name := range row.FindAllStringSubmatch(section, -1) {
+		for _, name := range bold.FindAllStringSubmatch(section, -1) {
 			rules = append(rules, kind+" "+name[1])
 		}
 	}
