@@ -50,6 +50,7 @@ func Test(t *testing.T, test func(t *testing.T)) {
 	dropPooledTimers()
 	defer dropPooledTimers()
 
+	defer serializeTimers()()
 	defer network.Simulate(nil)
 	defer useTransport(http.DefaultTransport)
 	defer forgiveLeakOfNATS()
