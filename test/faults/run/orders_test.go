@@ -71,7 +71,14 @@ func TestDrainHost(t *testing.T) {
 func TestDrainLeavesALeader(t *testing.T) {
 	t.Parallel()
 	u := userOf(t, serve(t, patient))
-	a, b := u.pair("shop")
+
+	// b leads first, so that journald has seen its heartbeats. A candidate without any is assumed to be alive.
+	b := u.start("run shop/job --name b -- sh -c", worker).says("works")
+	a := u.start("run shop/job --name a -- sh -c", worker)
+	u.await("get candidates -o name shop", "/a")
+	u.run(0, "transfer shop/job --to a --reason r")
+	a.says("works")
+
 	b.signal(syscall.SIGKILL)
 	b.exit()
 	u.run(0, "exclude shop a --reason r")
