@@ -24,7 +24,7 @@ func newRequestMetrics(buckets []float64) *requestMetrics {
 			"route", "method", "code"),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "journald_http_request_duration_seconds",
-			Help:    "Time from an HTTP request until its answer began. It includes the wait that a request asks for.",
+			Help:    "Time from an HTTP request until its answer began. For a long poll, this includes the wait.",
 			Buckets: buckets,
 		}, []string{"route", "method"}),
 	}

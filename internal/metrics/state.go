@@ -80,7 +80,7 @@ func instanceMetrics() []stateMetric {
 			"Age of the last record that this instance has applied, or 0 if it has applied all records.",
 			func(s *scrape, send sendSampleFunc) { send(projectorLag(s.view, s.journalSize.Last)) }),
 		stateGauge("decision_delay_seconds",
-			"Age of the oldest change that waits for a decision, 0 if none does or this instance is not active.",
+			"How far the active instance is behind with elections and alerts. Always 0 on other instances.",
 			func(s *scrape, send sendSampleFunc) {
 				var delay time.Duration
 				if since := s.view.OldestDue(); s.projectorStatus.Active && !since.IsZero() {

@@ -67,11 +67,11 @@ func statusMetrics() []stateMetric {
 			"1 if the NATS stream has a Raft leader that responds and has a majority, else 0.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) { send(boolToFloat(len(s.Copies) > 0), s.Name) }),
 			"stream"),
-		stateGauge("copies_wanted", "Number of copies that the journal or bucket should have.",
+		stateGauge("copies_wanted", "Number of copies that the NATS stream should have.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) {
 				send(float64(max(s.Wanted, len(s.Copies))), s.Name)
 			}), "stream"),
-		stateGauge("copies_reachable", "Number of copies of the journal or bucket that are reachable.",
+		stateGauge("copies_reachable", "Number of reachable copies of the NATS stream.",
 			eachStream(func(s *api.Stream, send sendSampleFunc) {
 				if len(s.Copies) > 0 {
 					send(float64(s.Reachable()), s.Name)

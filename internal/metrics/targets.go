@@ -35,15 +35,14 @@ func newTargetCollector() *targetCollector {
 		drift: newDesc("target_drift_total", "Changes to the target not made by journald.",
 			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Attempts to write the current leader to a target that is still out of sync. "+
-				"It is the highest count among the target's components.",
+			"Number of write attempts so far, while the target is out of sync (the maximum over its components).",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
 			"Time of the last failed write to the target. "+
 				"It returns to 0 once the changes that failed have been written.",
 			"group", "target"),
 		outOfSync: newDesc("target_out_of_sync_seconds",
-			"Time since the target has been out of sync; the longest of any component.",
+			"How long the target has been out of sync (the maximum over its components).",
 			"group", "target"),
 	}
 }

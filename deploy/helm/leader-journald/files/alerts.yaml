@@ -60,7 +60,7 @@ groups:
         expr: 'max without (name) (journald:alerts_open{name="CandidateFailing"})'
         labels: {severity: warning}
         annotations:
-          summary: "The terms of a candidate in {{ $labels.group }} keep failing"
+          summary: "A candidate in {{ $labels.group }} keeps failing as the leader"
           description: >-
             Until the candidate's cooldown ends, journald elects it only if nobody else can lead. Passing its checks does not change that.
             `journald check {{ $labels.group }}` names it and its error.
@@ -87,9 +87,9 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} may have two leaders"
           description: >-
-            A grant superseded a term whose end was never reported. `journald history {{ $labels.group }}/{{ $labels.component }}` names
-            both holders. Make sure that the older holder has stopped, since the alert clears after `health.window` even if that holder
-            still works.
+            Either a leader was replaced without reporting that it had stopped, or journald has refused a grant whose sender may still lead.
+            `journald history {{ $labels.group }}/{{ $labels.component }}` names the holders. Look at the lock itself, and stop the process
+            that does not hold it. The alert clears within `health.window` even if both still work.
       - alert: LeaderFlapping
         expr: 'max without (name) (journald:alerts_open{name="LeaderFlapping"})'
         labels: {severity: warning}
@@ -105,18 +105,18 @@ groups:
         annotations:
           summary: "A target does not publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target has been wrong or unreadable for a minute, or others keep changing it. `journald diff {{ $labels.group }}`
-            compares its content with the journal.
+            The target has been wrong or unreadable for a minute, or others keep changing it. `journald diff {{ $labels.group }}` compares
+            its content with the journal. The alert ends a minute after the repair.
       - alert: LeaderUnpublished
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnpublished"})'
         labels: {severity: critical}
         annotations:
           summary: "Flink publishes no leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            A JobManager keeps renewing the lock, but has not confirmed this component (FLINK-40114). Clients find no leader. Writing the
-            address into the ConfigMap yourself does not help, because Flink erases it. Add the plug-in journald-flink to Flink's lib
-            folder, set `onErase: reelect`, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component }}` shows
-            the lock's holder, and when the leader disappeared.
+            A JobManager keeps renewing the lock, but its address is missing from Flink's ConfigMap (FLINK-40114). Clients find no leader.
+            Writing the address there yourself does not help, because Flink erases it. Add the plug-in journald-flink to Flink's lib folder,
+            set `onErase: reelect`, or restart the JobManager. `journald describe {{ $labels.group }}/{{ $labels.component }}` shows the
+            lock's holder, and when the address disappeared.
       - alert: OrderDropped
         expr: 'max without (name) (journald:alerts_open{name="OrderDropped"})'
         labels: {severity: warning}
@@ -159,8 +159,8 @@ groups:
           summary: "The journal contains a record that can't be read"
           description: >-
             The record is kept and has no effect, so journald may report the wrong leaders. /readyz?verbose on {{ $labels.instance }} names
-            the newest such record. If a newer journald wrote it, upgrade this instance. Otherwise somebody must have published it directly
-            on NATS: the API accepts no such record.
+            the newest such record. If a newer journald wrote it, upgrade this instance. If you have rescued a damaged journal, it may be
+            the placeholder for a lost record. Otherwise somebody has published it directly on NATS.
       - alert: ProjectorStale
         expr: >-
           journald:down
@@ -172,16 +172,16 @@ groups:
           summary: "{{ if gt $value 30.0 }}The targets fall behind the journal{{ else }}journald is down{{ end }}"
           description: >-
             No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and `/readyz?verbose` of
-            each instance have the reason. The alert also fires if Prometheus can't scrape journald. So if you uninstall one of several
-            journald installations, the alert fires for it, and clears within a day.
+            each instance have the reason. The alert also fires if Prometheus can't scrape journald. After you uninstall journald, the alert
+            lasts up to a day. If that was your last installation, remove these rules.
       - alert: NoSuccessor
         expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
           description: >-
-            Unless the service was uninstalled, check why it does not start. This warning exists only in a journal from 0.5.0 or older whose
-            upgrade you have not finished. Other journals raise NoLeader instead.
+            Unless the service was uninstalled, check why it does not start. You get this warning only during an unfinished upgrade from
+            0.5.0 or older. After the upgrade, journald raises NoLeader instead.
       - alert: LeaderUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
@@ -196,7 +196,8 @@ groups:
         annotations:
           summary: "A standby in {{ $labels.group }} can't take over"
           description: >-
-            It fails its checks, or has died and was not replaced. `journald get candidates` shows the reason.
+            It fails its checks, or has died and was not replaced. `journald get candidates` shows the reason. Excluded standbys raise no
+            warning.
       - alert: YieldBlocked
         expr: 'max without (name) (journald:alerts_open{name="YieldBlocked"})'
         labels: {severity: critical}
@@ -234,8 +235,8 @@ groups:
         annotations:
           summary: "A target fails to publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target has published a former leader for a minute, or refuses writes. A permission may be missing, or another
-            journal may own it. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
+            The target has published a former leader for a minute, or refuses writes. journald may lack a permission, or the target may
+            belong to another journal. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
       - alert: SoleUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
         labels: {severity: critical}
@@ -251,16 +252,16 @@ groups:
         annotations:
           summary: "The journal is 80 % full"
           description: >-
-            At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. Raise nats.maxStore if NATS is
-            embedded, and nats.maxBytes if it is set. Then restart.
+            At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. If NATS is embedded, raise nats.maxStore. If you
+            have set nats.maxBytes, raise that too. Then restart.
       - alert: JournalFull
         expr: max without (instance, pod) (journald_log_bytes) + 1024 >= 0.99 * max without (instance, pod) (journald_log_max_bytes > 0)
         labels: {severity: critical}
         annotations:
           summary: "The journal is full and refuses changes of leadership"
           description: >-
-            Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. Raise
-            nats.maxStore if NATS is embedded, and nats.maxBytes if it is set. Then restart the instances one at a time.
+            Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. If NATS is
+            embedded, raise nats.maxStore. If you have set nats.maxBytes, raise that too. Then restart the instances one at a time.
       - alert: MemberAway
         expr: min without (instance, pod) (journald_member_reachable) == 0
         for: 2m
@@ -323,10 +324,10 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} can't read the files of {{ $labels.key }}"
+          summary: "{{ $labels.instance }} can't read the files named in {{ $labels.key }}"
           description: >-
-            A new certificate or token may not be in use, and a removed one may still be valid. The next start of this
-            instance will fail. Its log names the file and the fault.
+            The instance might not have loaded a new certificate or token, and might still accept one that you removed. Its next start will
+            fail. Its log names the file and the fault.
       - alert: ReceiverFailing
         expr: max without (instance, pod) (journald_receiver_failing) > 0
         for: 5m
@@ -341,7 +342,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The archive lacks records that are older than a minute"
+          summary: "Records have waited over a minute to be archived"
           description: >-
             A restore would lose them. The store is unreachable, full or slow: `journald status` has the cause.
       - alert: ArchiveFailing
