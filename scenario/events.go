@@ -70,8 +70,7 @@ func (w *world) appendStep(s step) error {
 	return nil
 }
 
-// fillDefaults completes the arguments of a step in place. docs/reference/scenarios.md
-// lists the defaults.
+// fillDefaults completes the arguments of a step in place.
 func (w *world) fillDefaults(verb, component string, args map[string]jsontext.Value) error {
 	// YAML reads "session: 1" as a number, but these fields are strings.
 	const numberKind = '0'

@@ -64,11 +64,11 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 	key, value := prefix+keyOf(field), parent.FieldByIndex(field.Index)
 	switch {
 	case key == "groups[].policy":
-		return "| `groups[].policy` | map | | The keys of `defaults.policy`, for this group. |\n"
+		return "| `groups[].policy` | map | | Like `defaults.policy`, for this group. |\n"
 	case key == "observe.consul":
-		return "| `observe.consul` | map | | The keys of `observe.etcd`. |\n"
+		return "| `observe.consul` | map | | Like `observe.etcd`. |\n"
 	case field.Type.Name() == "TLS" && key != "nats.tls":
-		return fmt.Sprintf("| %#q | map | | The keys of `nats.tls`. |\n", key)
+		return fmt.Sprintf("| %#q | map | | Like `nats.tls`. |\n", key)
 	case value.Kind() == reflect.Pointer:
 		value = reflect.Zero(value.Type().Elem())
 	case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct:

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,11 +23,10 @@ const httpIntroduction = `# HTTP routes
 [openapi.json](../../server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
 these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
 
-With access control on, the sender needs the [permission](../operations/security.md#roles) in the last column,
-for the group and component that the path names.
-"Filtered" means that the answer has only what the sender may read. "By event" means that the permission
-[depends on the events](rights.md) that the request concerns.
-The health probes are public, although their verbose answer names the cluster's members.
+With access control on, the sender needs the [right](../operations/security.md#roles) in the last column, for the group and component that
+the path names. "Filtered" means that the answer has only what the sender may read. "By event" means that the right
+[depends on the events](rights.md) that the request concerns. The health probes are public, although their verbose answer names the
+cluster's members.
 
 | route | purpose | right |
 |---|---|---|
@@ -58,11 +58,14 @@ func operations(t *testing.T) (all []operation) {
 	return all
 }
 
+// rightNames matches the rights in an operation's x-right.
+var rightNames = regexp.MustCompile(`\b(read|speak|publish|order|audit|admin)\b`)
+
 func TestGeneratedHTTP(t *testing.T) {
 	b := newReference("openapi.json", httpIntroduction)
 	for _, o := range operations(t) {
 		purpose, _, _ := strings.Cut(o.Summary+" ", ". ")
-		fmt.Fprintf(b, "| `%s` | %s. | %s |\n", o.route, purpose, o.Right)
+		fmt.Fprintf(b, "| `%s` | %s. | %s |\n", o.route, purpose, rightNames.ReplaceAllString(o.Right, "`$0`"))
 	}
 	docpage.CheckGeneratedFile(t, root+"docs/reference/http-routes.md", b.String())
 }

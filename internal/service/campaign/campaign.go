@@ -4,8 +4,8 @@
 // candidate would send.
 //
 // Nothing is kept between two requests. What a candidate must remember travels
-// in a cursor, which the client returns with its next request. ADR 37 has the
-// argument that lost, repeated and late requests are safe.
+// in a cursor, which the client returns with its next request. ADR 37 says why,
+// and cursor.go has the invariants that make lost, repeated and late requests safe.
 package campaign
 
 import (

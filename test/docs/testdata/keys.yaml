@@ -27,20 +27,20 @@ ObserveStore.Exclude: Subtrees of `prefix` to leave out, such as `locks` or `ser
 ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
 ObserveZooKeeper.Exclude: Subtrees of `path` to leave out, such as `locks` or `test-*`.
 ObserveZooKeeper.Group: "Group of the elections. Default: `zookeeper`."
-ObserveStore.Credentials: File with user:password. Under `observe.consul`, the file has the token instead.
-OIDCAuth.Clients: The client IDs of other applications whose ID tokens journald accepts. An ID may end with `*`.
+ObserveStore.Credentials: "File with user:password for etcd, or with the token for Consul."
+OIDCAuth.Clients: "The client IDs of other applications that may obtain ID or access tokens for journald's audience. An ID may end with `*`."
 ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
 ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: A namespace. By default its Services may follow only the group that is named after it.
-ServicesRule.Groups: Further groups that these Services may follow. A name may end with `*`.
+ServicesRule.Namespace: "The namespace that this entry is for."
+ServicesRule.Groups: "The groups that its Services may follow, besides the group with the namespace's name. A name may end with `*`."
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
-Policy.Authority: "Which source journald believes about who leads. With `journal`, it is the events. With `backend`, it is a target with `guarded: true`, which Flink writes."
+Policy.Authority: "With `journal`, the events decide who leads. With `backend`, journald copies the leaders from a guarded target."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
-Policy.Flapping: LeaderFlapping is raised above this many terms within `health.window`.
+Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
 Policy.OnErase: "What to do when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is another name for `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
@@ -60,7 +60,7 @@ Notifications.GroupWait: journald collects changes, and sends them as one messag
 Target.Observe: "If true, journald only reads this object, and records its election in the journal."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
-Limit.Bytes: Bytes of events and commands per second. One request may be as large as this value or 1 MiB, whichever is larger.
+Limit.Bytes: "Bytes of events and commands per second. It also limits the size of one request, but never to under 1 MiB."
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
@@ -68,3 +68,8 @@ Policy.Optional: "The components that may be scaled to zero without an alert. Us
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
 Retention.ForgetAfter: "With retention on, how long journald still lists a candidate, component or group that has ended. The minimum is 1h, and 0 means no limit."
+OIDCAuth.NameClaim: "The claim with the NAME of the identity `oidc:NAME`."
+OIDCAuth.GroupsClaim: "The claim with a person's groups, which rules match as `oidc-group:NAME`."
+Lease.LockDelay: "How long the next election waits after a leader crashes or fails, so that the old leader's in-flight requests can finish."
+Receiver.Name: "A unique name, under which journald remembers what it has delivered."
+Limit.Watchers: "Concurrent streams and long polls."

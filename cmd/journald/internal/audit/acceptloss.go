@@ -21,7 +21,8 @@ func newAcceptLoss(p *cli.Process) *cobra.Command {
 		Short: "Accept that the archive has lost old records",
 		Long: "Note in the archive of the configuration that records up to SEQUENCE may be gone for\n" +
 			"good. `journald status` names the sequence. All instances then stop reporting that loss,\n" +
-			"and retention goes on. Nothing is removed, and journald may keep running.",
+			"and retention goes on. Retention waits for this command only after the first loss.\n" +
+			"Nothing is removed, and journald may keep running.",
 		Example: "  journald accept-loss 65536 --config journald.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -50,7 +50,8 @@ func newExport(r *cli.Remote) *cobra.Command {
 			"The hash of each redacted record stays, so an address can be guessed.\n\n" +
 			"--data reads the files of an embedded server that is stopped, and writes nothing there.\n" +
 			"It lists the damaged and missing records, and the exit code is 1 if there are any. In the\n" +
-			"export a note takes the place of each, so the others keep their sequences.",
+			"export a note takes the place of each, so the others keep their sequences. After an\n" +
+			"import, journald reports these notes as unreadable records, which needs no action.",
 		Example: "  journald export -f journal.jsonl\n" +
 			"  journald export --to 2026-08-01T00:00:00Z | gzip > july.jsonl.gz\n" +
 			"  journald export -f for-auditors.jsonl --redact address\n" +

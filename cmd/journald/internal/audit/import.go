@@ -37,8 +37,9 @@ func newImport(p *cli.Process) *cobra.Command {
 			"interruption the same command continues. No journald serves the journal before it is\n" +
 			"complete.\n\n" +
 			"--from makes a new journal from the log of another system:\n" +
-			"  k8s-audit         audit logs of Kubernetes API servers, AKS, EKS\n" +
-			"  patroni-history   the answer of Patroni at /history\n" +
+			"  k8s-audit         audit logs of Kubernetes API servers, AKS, EKS, or rows of\n" +
+			"                    Azure's table AKSAuditAdmin as JSON\n" +
+			"  patroni-history   Patroni's /history, or `patronictl history -f json`\n" +
 			"An audit log shows client-go's leader elections, and Flink's leaders. At level Metadata,\n" +
 			"as on EKS, it only shows which pod renewed a Lease. With -f the journal is written to a\n" +
 			"file, for `journald replay --file` and others.",

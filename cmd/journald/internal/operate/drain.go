@@ -52,7 +52,8 @@ func newDrain(r *cli.Remote) *cobra.Command {
 		"Exclude a candidate in each group that has it, and transfer each component that it leads. Progress goes to standard "+
 			"error, and --timeout limits each step, beyond the time that the leader needs to stop. "+
 			"The exit code is 0 only if the candidate leads nothing in the end. After an approval or "+
-			"a failure, repeat the command. `journald include` undoes the exclusion.\n\n"+
+			"a failure, repeat the command. `journald include` undoes the exclusion. "+
+			"If the candidate is excluded already, --for does not change when that ends.\n\n"+
 			"With --off you testify that the host is powered off, and its managed terms end without a wait for their lease. "+
 			"If the host is only cut off, two leaders work at once.",
 		"  journald drain jm-2 --reason \"kernel update\" --dry-run\n"+

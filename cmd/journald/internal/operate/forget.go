@@ -28,7 +28,8 @@ func newForget(r *cli.Remote) *cobra.Command {
 		Long: "End an election that needs no leader any more. Its alerts end, its targets show no\n" +
 			"leader, and it leaves the lists. Its own Lease, ConfigMap or znode is deleted after\n" +
 			"cleanup.after, while its history stays. The next leader or candidate brings it back.\n" +
-			"An election with a working leader is refused.",
+			"An election with a working leader is refused. If the leader was only silent, its next\n" +
+			"lock report publishes it again. A client that sends single events needs a new session.",
 		Example: "  journald forget payments/leases/old-worker --reason \"the service is retired\"\n" +
 			"  journald forget flink-old --all",
 		Args:              cobra.ExactArgs(1),

@@ -104,7 +104,8 @@ func Simulate(r *cli.Remote, standIn Program) *cobra.Command {
 		Short: "Run a command on one host at a time",
 		Long: "Run a command while this host leads a component, and stand by while another does. The command has ended, " +
 			"with its children, before the next one starts. It gets the terminal, signals, and a fencing token in JOURNALD_EPOCH. " +
-			"When it ends by itself, run exits with its code.",
+			"When it ends by itself, run exits with its code, or with 128 plus the number of the signal that ended it. " +
+			"Even a standby exits at once if the command is missing (127) or can't start (126).",
 		Example: "  journald run shop/beat -- celery -A shop beat\n" +
 			"  journald run shop/backup --once-per 1h -- backup.sh\n" +
 			"  journald run shop/cron --listen 127.0.0.1:4040\n" +
@@ -133,7 +134,7 @@ func (o *runCommand) addFlags(flags *pflag.FlagSet) {
 	cli.AddDurationFlag(flags, &o.checkEvery, "check-every", 10*time.Second, "period and time limit of the checks")
 	cli.AddDurationFlag(flags, &o.grace, "grace", 10*time.Second, "time from the stop signal to SIGKILL, as far as the lease allows")
 	flags.StringVar(&o.killMode, "kill-mode", killAll,
-		"who gets the stop signal: "+killAll+" for all processes, or mixed for the command first")
+		"who gets the stop signal: "+killAll+" for all processes, or mixed for the command first, and its children once it has ended")
 	flags.Func("stop-signal", "the `SIGNAL` that asks the command to stop (default TERM)", func(text string) (err error) {
 		o.stopSignal, err = job.ParseSignal(text)
 		return err
