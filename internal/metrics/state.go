@@ -94,7 +94,7 @@ func instanceMetrics() []stateMetric {
 // electionMetrics describe the groups, components and candidates in the view.
 func electionMetrics() []stateMetric {
 	return []stateMetric{
-		stateGauge("leader_info", "1 for each open term; the label candidate has its holder.",
+		stateGauge("leader_info", "1 for each open term. The label \"candidate\" names the leader.",
 			collectLeaders, "group", "component", "candidate"),
 		stateGauge("observer_interrupted",
 			"1 for each observer that can't observe the elections of a group.",

@@ -41,7 +41,7 @@ func statusMetrics() []stateMetric {
 					send(boolToFloat(isUnreadable), key)
 				}
 			}, "key"),
-		stateGauge("receiver_failing", "1 if a receiver of notifications has not accepted the last one, else 0.",
+		stateGauge("receiver_failing", "1 if the receiver did not accept the latest notification, else 0.",
 			func(s *scrape, send sendSampleFunc) {
 				for _, r := range s.report.Receivers {
 					if r.State != api.Unknown {

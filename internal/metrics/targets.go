@@ -35,7 +35,7 @@ func newTargetCollector() *targetCollector {
 		drift: newDesc("target_drift_total", "Changes to the target not made by journald.",
 			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Number of write attempts so far, while the target is out of sync (the maximum over its components).",
+			"Write attempts since the target went out of sync (the maximum over its components).",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
 			"Time of the last failed write to the target. "+

@@ -66,7 +66,7 @@ func (r *keyReference) rows(prefix string, parent reflect.Value, field reflect.S
 	case key == "groups[].policy":
 		return "| `groups[].policy` | map | | Like `defaults.policy`, for this group. |\n"
 	case key == "observe.consul":
-		return "| `observe.consul` | map | | Like `observe.etcd`. |\n"
+		return "| `observe.consul` | map | | Like `observe.etcd`, but the `credentials` file has a token. |\n"
 	case field.Type.Name() == "TLS" && key != "nats.tls":
 		return fmt.Sprintf("| %#q | map | | Like `nats.tls`. |\n", key)
 	case value.Kind() == reflect.Pointer:

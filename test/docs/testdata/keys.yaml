@@ -27,7 +27,7 @@ ObserveStore.Exclude: Subtrees of `prefix` to leave out, such as `locks` or `ser
 ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
 ObserveZooKeeper.Exclude: Subtrees of `path` to leave out, such as `locks` or `test-*`.
 ObserveZooKeeper.Group: "Group of the elections. Default: `zookeeper`."
-ObserveStore.Credentials: "File with user:password for etcd, or with the token for Consul."
+ObserveStore.Credentials: "File with user:password."
 OIDCAuth.Clients: "The client IDs of other applications that may obtain ID or access tokens for journald's audience. An ID may end with `*`."
 ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
@@ -35,20 +35,20 @@ ObservePatroni.Credentials: File with user:password for etcd, or with the token 
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: "The namespace that this entry is for."
-ServicesRule.Groups: "The groups that its Services may follow, besides the group with the namespace's name. A name may end with `*`."
+ServicesRule.Namespace: "A namespace. Its Services may always follow the group of the same name."
+ServicesRule.Groups: "Additional groups that those Services may follow. A name may end with `*`."
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
-Policy.Authority: "With `journal`, the events decide who leads. With `backend`, journald copies the leaders from a guarded target."
+Policy.Authority: "Where journald learns who leads: from events (`journal`), or from a guarded target (`backend`)."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
-Policy.OnErase: "What to do when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is another name for `alert`. A map sets this per component."
+Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. Despite its name, `restore` only raises the alert too. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
-Health.MaxYields: How often within `window` journald may make a component's leader step down (yield) for failed checks.
+Health.MaxYields: "The maximum number of health failovers of a component within `health.window`."
 Health.Window: The time in which yields and terms are counted.
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
-Lease.RenewEvery: The base interval of heartbeats. In a managed group, leaders use 60 % of it (3 s by default), and standbys 150 %.
+Lease.RenewEvery: "The interval of heartbeats. In a managed group it is multiplied by 0.6 for leaders, and by 1.5 for standbys."
 Group.Name: Name of the group.
 Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
@@ -60,16 +60,20 @@ Notifications.GroupWait: journald collects changes, and sends them as one messag
 Target.Observe: "If true, journald only reads this object, and records its election in the journal."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
-Limit.Bytes: "Bytes of events and commands per second. It also limits the size of one request, but never to under 1 MiB."
+Limit.Bytes: "Bytes of events and commands per second. The maximum size of one request is this value or 1 MiB, whichever is larger."
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
 Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`. This key needs a [finished upgrade](../operations/upgrade.md)."
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
-Retention.ForgetAfter: "With retention on, how long journald still lists a candidate, component or group that has ended. The minimum is 1h, and 0 means no limit."
-OIDCAuth.NameClaim: "The claim with the NAME of the identity `oidc:NAME`."
+Retention.ForgetAfter: "How long departed candidates and ended elections stay in the lists, if retention is on. The minimum is 1h, and 0 means no limit."
+OIDCAuth.NameClaim: "The claim with a person's name, which rules match as `oidc:NAME`."
 OIDCAuth.GroupsClaim: "The claim with a person's groups, which rules match as `oidc-group:NAME`."
 Lease.LockDelay: "How long the next election waits after a leader crashes or fails, so that the old leader's in-flight requests can finish."
 Receiver.Name: "A unique name, under which journald remembers what it has delivered."
 Limit.Watchers: "Concurrent streams and long polls."
+Limit.ReadBytes: "Bytes per second that listings, exports and queries about the past may read. Further reads wait."
+Cleanup.After: "How long a target's objects stay after `journald forget`, or after their Flink job has finished. At least 1m, or 0 to keep them."
+Health.SuccessThreshold: "How many times in a row each check must pass before a candidate is healthy again."
+Health.FailureThreshold: "How many times in a row a check must fail before a candidate is unhealthy."

@@ -26,7 +26,7 @@ groups:
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnknown"})'
         labels: {severity: critical}
         annotations:
-          summary: "No leader of {{ $labels.group }}{{ with $labels.component }}/{{ . }}{{ end }} is known to work"
+          summary: "journald can't tell whether {{ $labels.group }}{{ with $labels.component }}/{{ . }}{{ end }} has a working leader"
           description: >-
             journald can't read the lock store that it observes, such as etcd, or can't tell from the lock whether the leader is running.
             When a store is down, its leaders usually stop too. `journald check {{ $labels.group }}` names the elections, and `journald
@@ -45,9 +45,9 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} can't be recorded"
           description: >-
-            A group can't mix managed and observed elections. journald elects in this group, so it does not publish the holder of the lock
-            that an observer has found. Move the managed components, such as those of `journald run`, to another group, and set `election:
-            external` for this group.
+            An observer has found a lock in this group. But the group is managed by journald, and can't have both kinds of election, so the
+            lock's holder is not published. Move the managed components, such as those of `journald run`, to another group, and set
+            `election: external` for this group.
       - alert: RunFailed
         expr: 'max without (name) (journald:alerts_open{name="RunFailed"})'
         labels: {severity: critical}
@@ -188,8 +188,8 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks but still leads"
           description: >-
-            A pause, a forced transfer or an ignored yield prevents the failover. `journald check {{ $labels.group }}` names the
-            failing check and the next command.
+            The group is paused, an operator has forced a transfer to this leader, or the leader ignores the request to step down. `journald
+            check {{ $labels.group }}` names the failing check and the next command.
       - alert: StandbyUnfit
         expr: 'max without (name) (journald:alerts_open{name="StandbyUnfit"})'
         labels: {severity: warning}
@@ -235,7 +235,7 @@ groups:
         annotations:
           summary: "A target fails to publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target has published a former leader for a minute, or refuses writes. journald may lack a permission, or the target may
+            The target still names a former leader after a minute, or refuses writes. journald may lack a permission, or the target may
             belong to another journal. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
       - alert: SoleUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
@@ -350,6 +350,6 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The archive is unreachable or damaged, or retention can't begin"
+          summary: "The archive is unreachable or damaged, or old records can't be removed from the journal"
           description: >-
             New records may have no backup, and retention frees no space. `journald status` has the cause.
