@@ -25,8 +25,8 @@ these routes. [HTTP conventions](http-conventions.md) has the common rules and t
 
 With access control on, the sender needs the [right](../operations/security.md#roles) in the last column, for the group and component that
 the path names. "Filtered" means that the answer has only what the sender may read. "By event" means that the right
-[is checked for each event](rights.md) or command. The health probes are public, although their verbose answer names the
-cluster's members.
+[is checked](rights.md) for each event or command in the request or the answer. The health probes are public, although their
+verbose answer names the cluster's members.
 
 | route | purpose | right |
 |---|---|---|

@@ -21,7 +21,7 @@ ZooKeeper.Credentials: File with user:password, for `digest`.
 ObserveKubernetes.Namespaces: "Namespaces to observe. Default: all."
 ObserveKubernetes.Exclude: Names to leave out, such as `test-*`.
 ObserveStore.Prefix: Observe the elections below this prefix.
-ObserveStore.Group: "Group of the elections. Default: the name of the store."
+ObserveStore.Group: "The group for the observed elections. Default: `etcd` or `consul`."
 ObserveZooKeeper.Path: Observe the latches below this path.
 ObserveStore.Exclude: Subtrees of `prefix` to leave out, such as `locks` or `services/*`.
 ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
@@ -35,13 +35,13 @@ ObservePatroni.Credentials: File with user:password for etcd, or with the token 
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: "A namespace. Its Services may always follow the group of the same name."
-ServicesRule.Groups: "Additional groups that those Services may follow. A name may end with `*`."
+ServicesRule.Namespace: "The namespace whose Services may follow additional groups."
+ServicesRule.Groups: "Those groups. A name may end with `*`. A Service can always follow the group named after its namespace."
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
 Policy.Authority: "Where journald learns who leads: from events (`journal`), or from a guarded target (`backend`)."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
-Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. Despite its name, `restore` only raises the alert too. A map sets this per component."
+Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` restores nothing: it does the same as `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
