@@ -21,7 +21,7 @@ ZooKeeper.Credentials: File with user:password, for `digest`.
 ObserveKubernetes.Namespaces: "Namespaces to observe. Default: all."
 ObserveKubernetes.Exclude: Names to leave out, such as `test-*`.
 ObserveStore.Prefix: Observe the elections below this prefix.
-ObserveStore.Group: "The group for the observed elections. Default: `etcd` or `consul`."
+ObserveStore.Group: "The group for the observed elections. Default: the system's name, here `etcd`."
 ObserveZooKeeper.Path: Observe the latches below this path.
 ObserveStore.Exclude: Subtrees of `prefix` to leave out, such as `locks` or `services/*`.
 ObservePatroni.Exclude: Clusters to leave out, such as `test-*`.
@@ -35,18 +35,18 @@ ObservePatroni.Credentials: File with user:password for etcd, or with the token 
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: "The namespace whose Services may follow additional groups."
-ServicesRule.Groups: "Those groups. A name may end with `*`. A Service can always follow the group named after its namespace."
+ServicesRule.Namespace: "By default a Service can follow only the group named after its namespace. This entry allows more for one namespace."
+ServicesRule.Groups: "The additional groups. A name may end with `*`."
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
 Policy.Authority: "Where journald learns who leads: from events (`journal`), or from a guarded target (`backend`)."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
-Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` restores nothing: it does the same as `alert`. A map sets this per component."
+Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` and `restore` both only raise an alert. `reelect` also forces a new election. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: "The maximum number of health failovers of a component within `health.window`."
-Health.Window: The time in which yields and terms are counted.
+Health.Window: "The time window for the limits `health.maxYields` and `flapping`."
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
 Lease.RenewEvery: "The interval of heartbeats. In a managed group it is multiplied by 0.6 for leaders, and by 1.5 for standbys."
 Group.Name: Name of the group.
