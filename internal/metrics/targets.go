@@ -35,11 +35,10 @@ func newTargetCollector() *targetCollector {
 		drift: newDesc("target_drift_total", "Changes to the target not made by journald.",
 			"group", "target"),
 		attempts: newDesc("target_attempts",
-			"Write attempts since the target went out of sync (the maximum over its components).",
+			"Number of attempts to write the newest leader change, if the target is out of sync (the maximum over its components).",
 			"group", "target"),
 		lastFailureTime: newDesc("target_last_error_timestamp_seconds",
-			"Time of the last failed write to the target. "+
-				"It returns to 0 once the changes that failed have been written.",
+			"Time of the last failed write to the target. It is reset to 0 once the retries have succeeded.",
 			"group", "target"),
 		outOfSync: newDesc("target_out_of_sync_seconds",
 			"How long the target has been out of sync (the maximum over its components).",

@@ -19,9 +19,9 @@ groups:
         annotations:
           summary: "{{ $labels.group }}/{{ $labels.component }} has no leader"
           description: >-
-            A leader is expected, but none works, or each new leader soon fails. `journald check {{ $labels.group }}` has the cause
-            and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }} --reason
-            ...` ends the election.
+            The component should have a leader, but either none is working or each new one soon fails. `journald check {{ $labels.group }}`
+            has the cause and the next command. If the service is retired, `journald forget {{ $labels.group }}/{{ $labels.component }}
+            --reason ...` ends the election.
       - alert: LeaderUnknown
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnknown"})'
         labels: {severity: critical}
@@ -70,9 +70,9 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} has not confirmed its address"
           description: >-
-            A new leader was elected, but until it confirms its address, the targets normally keep the previous leader. Check the new
-            leader's log. `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another
-            candidate.
+            A new leader has not confirmed within `confirmWithin`. Until it does, the targets normally keep the previous leader. Check the
+            new leader's log. `journald transfer {{ $labels.group }}/{{ $labels.component }} --reason ...` moves leadership to another
+            candidate. Add `--force` if the leader hangs.
       - alert: TwoHolders
         expr: 'max without (name) (journald:alerts_open{name="TwoHolders"})'
         labels: {severity: critical}
@@ -89,7 +89,7 @@ groups:
           description: >-
             Either a leader was replaced without reporting that it had stopped, or journald has refused a grant whose sender may still lead.
             `journald history {{ $labels.group }}/{{ $labels.component }}` names the holders. Look at the lock itself, and stop the process
-            that does not hold it. The alert clears within `health.window` even if both still work.
+            that does not hold it. The alert clears by itself within `health.window`, even if two processes still act as the leader.
       - alert: LeaderFlapping
         expr: 'max without (name) (journald:alerts_open{name="LeaderFlapping"})'
         labels: {severity: warning}
@@ -317,8 +317,8 @@ groups:
         annotations:
           summary: "The elections of {{ or $labels.group $labels.observer }} are not observed"
           description: >-
-            The observer can't read these elections. Any of them that needs a leader raises a critical alert of its own. Check the observed
-            system, and journald's credentials and rights in it. `journald status` has the error.
+            The observer can't read these elections. Each affected component that needs a leader also gets a critical alert. Check the
+            observed system, and journald's credentials and rights in it. `journald status` has the error.
       - alert: CredentialsUnreadable
         expr: journald_credentials_unreadable > 0
         for: 2m
