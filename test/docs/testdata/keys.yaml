@@ -35,20 +35,20 @@ ObservePatroni.Credentials: File with user:password for etcd, or with the token 
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
 Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
 Services.Namespaces: "Namespaces of these Services. Default: all."
-ServicesRule.Namespace: "By default a Service can follow only the group named after its namespace. This entry allows more for one namespace."
+ServicesRule.Namespace: "By default a Service can follow only the group named after its namespace. Services in the namespace named here may also follow `groups`."
 ServicesRule.Groups: "The additional groups. A name may end with `*`."
 Policy.Election: Another system elects (`external`), or journald does (`managed`).
 Policy.Authority: "Where journald learns who leads: from events (`journal`), or from a guarded target (`backend`)."
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
-Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` and `restore` both only raise an alert. `reelect` also forces a new election. A map sets this per component."
+Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is an old name for `alert`. A map sets this per component."
 Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: "The maximum number of health failovers of a component within `health.window`."
 Health.Window: "The time window for the limits `health.maxYields` and `flapping`."
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
-Lease.RenewEvery: "The interval of heartbeats. In a managed group it is multiplied by 0.6 for leaders, and by 1.5 for standbys."
+Lease.RenewEvery: "The interval of heartbeats. In a managed group, leaders send them more often (every 3 s by default), and standbys less often (every 7.5 s)."
 Group.Name: Name of the group.
 Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
