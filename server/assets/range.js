@@ -25,7 +25,10 @@ export class RangePicker {
    * @param {import("./address.js").Place} [reset] what else a choice changes in the address
    */
   constructor(presets, reset) {
-    this.choose = (/** @type {Range} */ range) => go(link({ ...place(), ...reset, ...range }));
+    this.choose = (/** @type {Range} */ range) => {
+      go(link({ ...place(), ...reset, ...range }));
+      this.fillFields(); // once the range has loaded, the user may be typing the next one
+    };
     const ranges = presets.map(([from, text]) => ({ text, range: () => ({ from, to: undefined }) }));
     this.presets = [...ranges, { text: "Last month", range: lastMonth }].map(({ text, range }) => {
       const button = h("button", { type: "button" }, text);
@@ -39,6 +42,11 @@ export class RangePicker {
   /** @param {Range} shown the range whose button is pressed */
   show(shown) {
     for (const { button, range } of this.presets) button.ariaPressed = String(range().from === shown.from && range().to === shown.to);
+    this.fillFields();
+  }
+
+  /** Writes the range of the address into the fields. */
+  fillFields() {
     for (const name of /** @type {const} */ (["from", "to"])) {
       const [input, text] = [this.fields[name], textOf(place()[name])];
       if (input.defaultValue !== text) input.value = input.defaultValue = text; // else the user may be typing

@@ -72,4 +72,15 @@ await step(page, "neither an unchanged nor a wrong field moves the range", async
   }
 });
 
+await step(page, "what is typed before the chosen range is drawn stays in the field", async () => {
+  await field("To").fill("2025-10");
+  await field("From").evaluate((input) => {
+    input.value = "2025-09-23";
+    input.form.requestSubmit();
+    input.value = "2025-09-24";
+  });
+  await has(/23 Sept?, 00:00:00 CEST to 1 Oct/);
+  assert.equal(await field("From").inputValue(), "2025-09-24");
+});
+
 await browser.close();
