@@ -77,7 +77,7 @@ func instanceMetrics() []stateMetric {
 			collect: func(s *scrape, send sendSampleFunc) { send(boolToFloat(s.projectorStatus.Active), "journald") },
 		},
 		stateGauge("projector_lag_seconds",
-			"Age of the last record that this instance has applied, or 0 if it has applied all records.",
+			"0 if this instance has caught up. While it is behind, the age of the last record that it has applied.",
 			func(s *scrape, send sendSampleFunc) { send(projectorLag(s.view, s.journalSize.Last)) }),
 		stateGauge("decision_delay_seconds",
 			"How far the active instance is behind with elections and alerts. Always 0 on other instances.",
