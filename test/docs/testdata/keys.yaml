@@ -60,7 +60,7 @@ Notifications.GroupWait: journald collects changes, and sends them as one messag
 Target.Observe: "If true, journald only reads this object, and records its election in the journal."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
-Limit.Bytes: "Bytes of events and commands per second. The maximum size of one request is this value or 1 MiB, whichever is larger."
+Limit.Bytes: "Bytes of events and commands per second. A request is refused if it exceeds both this value and 1 MiB."
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
