@@ -54,11 +54,12 @@ type Projector struct {
 	lastActive         time.Time     // see shareActivity
 	logEndAtStart      uint64        // newest sequence in the log when Run began
 
-	firstSequence        uint64    // sequence of the first record to read from the log
-	startedAt            time.Time // start of this instance's own clock
-	listensSince         time.Time // start of the present watch of the heartbeats; guarded by mu
-	lastRecordReceivedAt time.Time // time at which the newest record arrived
-	targetsChanged       bool      // a policy has changed the targets, so their watches must be updated
+	firstSequence        uint64        // sequence of the first record to read from the log
+	startedAt            time.Time     // start of this instance's own clock
+	polledAt             time.Duration // start of the last call of Poll, by that clock
+	listensSince         time.Time     // start of the present watch of the heartbeats; guarded by mu
+	lastRecordReceivedAt time.Time     // time at which the newest record arrived
+	targetsChanged       bool          // a policy has changed the targets, so their watches must be updated
 
 	settings       chan Settings
 	loopCallbacks  chan func() // see postToLoop
@@ -241,12 +242,15 @@ const (
 // call.
 func (p *Projector) poll(scope *activeScope, timer *time.Timer) {
 	p.mu.Lock()
+	// The stall and the leases go by one reading of the clock, so that the next call notices a freeze during this one.
+	at := time.Since(p.startedAt)
 	now := p.now()
-	if stall := time.Since(p.status.Ticked); !scope.active || stall > stallAfter {
+	if stall := at - p.polledAt; !scope.active || stall > stallAfter {
 		p.core.resumedAt = now
 		p.core.leases.resumeAfter(stall)
 	}
-	work := p.core.Poll(now, time.Since(p.startedAt))
+	p.polledAt = at
+	work := p.core.Poll(now, at)
 	active := p.core.Active()
 	needsRedirect := active && !p.core.redirected && p.core.View().NeedsRedirect()
 	unproven := p.core.lapses.unprovenStops
