@@ -212,6 +212,22 @@ func TestDeadLeaderIsReplaced(t *testing.T) {
 	})
 }
 
+func TestFreezeInAPollRestartsLeases(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p1", w.bucket)
+		k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		k1.stopRenewing()
+		k2.waitRenewals(t, 1)
+
+		r.FreezeInPoll(3 * leaseDuration)
+		thawed := time.Now()
+		r.waitLeader(t, "k2")
+		require.GreaterOrEqual(t, time.Since(thawed), leaseDuration, "the leader gets a whole lease to come back")
+	})
+}
+
 // renewingBucket renews the heartbeat of the candidate before each tombstone,
 // until it has no renewals left.
 type renewingBucket struct {
