@@ -21,7 +21,7 @@ type failureSeries struct {
 
 	// Older rules set none of these.
 	Began     time.Time       `json:"began,omitzero"`   // the start of the first term, if that was short too
-	Holders   *[]string       `json:"holders,omitzero"` // a pointer, since the type was released as comparable
+	Holders   *[]string       `json:"holders,omitzero"` // stored snapshots and hashes tell an empty list from none
 	Relapses  int             `json:"relapses,omitzero"`
 	Unnoticed policy.Duration `json:"unnoticed,omitzero"` // how long the last stop may have taken to show
 

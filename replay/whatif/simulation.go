@@ -4,10 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -343,7 +343,7 @@ func (s *simulation) copyLeaseState(group, component string) {
 		return
 	}
 	c := g.Components[component]
-	since := replay.LeaseExpiredSince(g, c)
+	since := tracker.LeaseExpiredSince(g, c)
 	isExpired := !since.IsZero()
 	if !isExpired && len(s.expired) == 0 {
 		return

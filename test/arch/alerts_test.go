@@ -32,7 +32,7 @@ func steeredByAlerts(m *module) (faults []string) {
 			for _, name := range namesWithValues(f) {
 				isReader[name] = true
 			}
-		case !strings.HasPrefix(base, "old") && base != "deprecated.go":
+		case !strings.HasPrefix(base, "old"):
 			others = append(others, f)
 		}
 	}

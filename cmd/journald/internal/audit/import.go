@@ -149,7 +149,7 @@ func (im *importRun) store(
 // importError gives the error of an import the right exit code.
 func importError(err error) error {
 	switch {
-	case errors.Is(err, stream.ErrJournalInUse):
+	case errors.Is(err, journal.ErrOccupied):
 		return &cli.ExitError{Code: cli.ExitConflict, Err: err}
 	case errors.Is(err, journal.ErrFull):
 		return cli.UsageError(err)

@@ -78,7 +78,7 @@ func UnreachableError(err error) error {
 	if errors.Is(err, stream.ErrWrongDataDir) && !errors.Is(err, journal.ErrHole) {
 		return UsageError(err)
 	}
-	if errors.Is(err, stream.ErrJournalInUse) {
+	if errors.Is(err, journal.ErrOccupied) {
 		return &ExitError{Code: ExitConflict, Err: err}
 	}
 	return &ExitError{Code: ExitUnreachable, Err: err}
