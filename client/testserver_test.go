@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
@@ -32,7 +33,8 @@ type testServer struct {
 	dir        string
 	http, nats string // addresses
 	identities bool   // NATS clients have identities
-	*node.Node        // of the current run
+	adjust     func(*config.Effective)
+	*node.Node // of the current run
 }
 
 func newTestServer(tb testing.TB) *testServer {
@@ -64,6 +66,9 @@ func (srv *testServer) start() {
 	c.Settings.Listen, c.Settings.NATS.Listen = srv.http, srv.nats
 	if srv.identities {
 		c.Settings.Auth.Rules = access.Rules{{Role: "admin", To: []string{"token:jm-1"}}}
+	}
+	if srv.adjust != nil {
+		srv.adjust(c.Settings)
 	}
 	var err error
 	srv.Node, err = node.Open(context.WithoutCancel(srv.t.Context()), c)

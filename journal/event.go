@@ -94,11 +94,11 @@ type Decision struct {
 	// Basis is the version of the group that the decision is based on.
 	Basis uint64 `json:"basis"`
 
-	// Ahead is set if released clients count a lower version of the group than journald.
-	// Basis then has theirs, and this is the difference.
+	// Ahead is set under rules 6 to 10 if the group's second fold has a lower version (rule ReleasedFold).
+	// Basis then has that version, and this is the difference.
 	Ahead uint64 `json:"ahead,omitzero"`
 
-	// Relayed is set if the record only repeats a decision for such clients.
+	// Relayed is set if the record only repeats a decision for that fold (rule Relay).
 	Relayed bool `json:"relayed,omitzero"`
 
 	// Seen takes the place of Basis in a batch of decisions. It is the sequence of the

@@ -73,11 +73,10 @@ func (e *Event) SetAttribute(name, text string) error {
 }
 
 // RulesAttribute is the name of the CloudEvents extension with which a join shows that its
-// candidate gets its standing by the current rules. It has their version.
+// candidate does not apply older rules itself. It has a version of the rules. Only rules 4 to 10 read it.
 const RulesAttribute = "rules"
 
-// FollowsNewRules reports whether the sender of a join is known not to be a released client
-// that folds its group itself. One with a principal has asked journald.
+// FollowsNewRules reports whether a join has a [RulesAttribute], or a principal, whose sender has asked journald.
 func (e *Event) FollowsNewRules() bool {
 	return e.Principal() != "" || e.Attribute(RulesAttribute) != ""
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -43,9 +42,9 @@ func (c *Core) forget(d *journal.Forget, result view.Result) {
 	}
 }
 
-// forgetAfter returns the time for a takeover with these rules.
-func (p *Projector) forgetAfter(rules int) time.Duration {
-	if p.cfg.ForgetAfter == nil || !feature.Forgetting.In(rules) {
+// forgetAfter returns the time for a takeover.
+func (p *Projector) forgetAfter() time.Duration {
+	if p.cfg.ForgetAfter == nil {
 		return 0
 	}
 	return p.cfg.ForgetAfter()

@@ -16,8 +16,8 @@ import (
 // outlasts its address. It revokes the term, which a living holder of an external lock then reports anew. Where
 // that would cut a lease short, or hit a term that the order did not mean, it confirms the address again instead.
 
-// settleOpenTerm applies rules Republish and ForgottenTerm. The events are no decisions, so older versions
-// apply and verify them like those of a service.
+// settleOpenTerm applies rules Republish and ForgottenTerm. The events are no decisions, so they are
+// applied and verified like those of a service.
 func (c *Core) settleOpenTerm(w *withdrawal) {
 	if !w.hasLeftTermOpen() || w.hasSettledTerm {
 		return

@@ -20,7 +20,7 @@ import (
 // watchShorterLease is called for each policy, and for each group at a takeover.
 func (c *Core) watchShorterLease(g *view.Group) {
 	delete(c.shorterLeases, g.Name)
-	// Without a configured policy, released clients would apply the record.
+	// The record refers to the configured policy, so the group needs one.
 	isShorter := g.Policy.Election == policy.Managed && g.LongestLease > g.Policy.Lease.Duration && g.FromFile != nil
 	if isShorter && feature.ShorterLeases.In(c.view.Rules()) {
 		c.shorterLeases[g.Name] = noDeadline

@@ -25,8 +25,7 @@ type Document struct {
 	// old leader. It is at least the sequence of every entry.
 	Sequence uint64
 
-	// Owner is the id of the journal, and is stored beside the fence. While it is
-	// empty, objects keep the form that earlier versions of journald can write.
+	// Owner is the id of the journal, and is stored beside the fence. It may be empty.
 	Owner string
 
 	// Adopts is another journal, or [journal.Unnamed], from which this push may

@@ -127,6 +127,9 @@ type Options struct {
 	// whether there was one. It may be nil.
 	AdoptRebuild func(ctx context.Context, lost string) (bool, error)
 
+	// FoldedGroups is [natslog.Log.FoldedGroups]. It may be nil.
+	FoldedGroups func(context.Context) ([]string, error)
+
 	// Cluster is nil for a single instance, and on other NATS servers.
 	Cluster Cluster
 

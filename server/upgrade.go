@@ -45,8 +45,9 @@ func (s *Server) postUpgrade(w http.ResponseWriter, r *http.Request) error {
 	}
 	if !u.IsFinished() {
 		defer s.opts.Status.RequestFinish(actor)()
-		if err := s.service.AwaitNewestRules(ctx); err != nil {
-			return err
+		if !s.service.AwaitRules(ctx, u.Newest) {
+			return api.Unavailable("no active instance has begun the new rules yet, though one still may; " +
+				"see `journald status`, and try again")
 		}
 		u.Rules = u.Newest
 	}
@@ -60,9 +61,20 @@ func (s *Server) previewUpgrade(ctx context.Context, rawQuery string) (*api.Upgr
 		return nil, err
 	}
 	u, err := s.service.PreviewUpgrade(ctx)
-	if err == nil && !u.IsFinished() {
-		u.Instances, u.Obstacles, err = s.opts.Status.ReadyForRules(ctx, strings.Split(query.Get("without"), ","))
+	if err != nil || u.IsFinished() {
+		return u, err
 	}
+	u.Instances, u.Obstacles, err = s.opts.Status.ReadyForRules(ctx, strings.Split(query.Get("without"), ","))
+	if err != nil || s.opts.FoldedGroups == nil {
+		return u, err
+	}
+	// After the roll call, the clients of an instance that has just restarted are back too.
+	folded, err := s.opts.FoldedGroups(ctx)
+	if err != nil {
+		return nil, api.Unavailable("it is not known whether clients of 0.7.0 are connected: " + err.Error())
+	}
+	clients, err := s.service.OldClients(ctx, folded)
+	u.Obstacles = append(u.Obstacles, clients...)
 	return u, err
 }
 

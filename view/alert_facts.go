@@ -7,7 +7,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/feature"
 )
 
-// Two warnings are facts of the state machine, which released clients read too. So they keep their timing in every version.
+// Two warnings are facts of the state machine, which stored decisions depend on. So they keep their timing in every version.
 
 // isYieldIgnored allows a second transfer.
 func (c *Component) isYieldIgnored() bool { return isAlertActive(c.Alerts, alertYieldIgnored) }

@@ -84,7 +84,7 @@ type clockHistory struct {
 	// Moved has the dates from before the last step, by their paths, while it may be undone.
 	Moved map[string]time.Time `json:"moved,omitempty"`
 
-	// Released has the times at which the folds of released clients stand still, by group.
+	// Released has the times at which the second folds stand still, by group.
 	Released map[string]time.Time `json:"released,omitempty"`
 }
 

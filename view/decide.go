@@ -28,7 +28,7 @@ type Proposal struct {
 	Cause     []uint64       // sequences of the records that led to the decision
 	Data      []journal.Data // the events, which must be stored in one atomic batch
 
-	// These two are for released clients, see [journal.Decision].
+	// These two are for the second fold, see [journal.Decision].
 	ahead     uint64
 	isRelayed bool
 
@@ -282,8 +282,7 @@ func (d *decider) reevaluateAt(at time.Time) {
 
 // Events returns the decision as the events that a projector must store.
 // Applying an event raises the group's version, so each further event expects a
-// version that is one higher (rule PairedDecision). Those of a batch state none, so
-// that a released client takes none of them for valid by chance.
+// version that is one higher (rule PairedDecision). Those of a batch state none.
 //
 // The ids of the events depend only on their content and the projector's epoch
 // (rule DecisionId). So if a projector makes the same decision twice, the log

@@ -134,7 +134,7 @@ func (f *recordApplier) applyAbsence(d *journal.Absence) {
 	}
 }
 
-// setAbsence makes no decision void, since released clients would not know of that.
+// setAbsence makes no decision void.
 func (f *recordApplier) setAbsence(k *Candidate, a *absence) {
 	if k.Absence == a {
 		return

@@ -37,5 +37,5 @@
 //	orders        orders, approvals, schedule, dropped, mute, forget
 //	time          clock, redate, dates, reportedtime
 //	alerts        alerts and alert_*, which read all of the above, while those never read an alert
-//	versions      rules, newerrules, and old*, which only earlier records and released clients need
+//	versions      rules, newerrules, and old*, which only records under older rules need
 package view

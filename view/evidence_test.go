@@ -68,7 +68,11 @@ func TestReleasedFoldBeginsWithTheFirstDifference(t *testing.T) {
 		"grant a S1; grant b S2; wait 1s; grant a S1": true,
 		"confirm a S1; grant a S1":                    true,
 	} {
-		require.Equal(t, differs, playScript(t, lines).group().Released != nil, lines)
+		s := playScript(t, "takeover 10; "+lines)
+		require.Equal(t, differs, s.group().Released != nil, lines)
+		require.NoError(t, s.Play("takeover 11"))
+		require.Nil(t, s.group().Released, "rules 11 drop it")
+		require.Nil(t, playScript(t, lines).group().Released, "and begin none")
 	}
 }
 

@@ -76,10 +76,6 @@ type Liveness struct {
 	// stall. Reports from before it may still be on their way.
 	ResumedAt time.Time
 
-	// Redirected is set if released clients that connect to NATS from now on ask
-	// journald, and do not fold their group themselves. Batches need that.
-	Redirected bool
-
 	// Postponed is [View.Postponed] if the clock may be wrong. It may be nil.
 	Postponed func(deadline time.Time) time.Time
 

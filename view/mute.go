@@ -11,7 +11,7 @@ import (
 
 // Mute is an operator's announcement of maintenance (rule Mute). Only alerts read it.
 //
-// A released client can't read its records, so none of them raises the group's version.
+// None of its records raises the group's version.
 type Mute struct {
 	Sequence uint64    `json:"sequence"`
 	Until    time.Time `json:"until" clock:"-"`

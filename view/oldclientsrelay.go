@@ -9,9 +9,9 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Where released rules have let a late grant win, a released agent does not know that its process
-// leads, and would ignore a yield. Those rules never open an ended session again. So journald
-// repeats the term and its yield under a stand-in session, in records that only such clients apply (rule Relay).
+// This file stays for stored data under rules 6 to 10. Where a late grant has won in the second fold, an old
+// client would not know that its process leads, and would ignore a yield. That fold never opens an ended session again.
+// So the term and its yield are repeated under a stand-in session, in records that only that fold applies (rule Relay).
 
 const relayPrefix = "relayed-" // followed by the epoch
 
@@ -49,7 +49,7 @@ func (f *recordApplier) isRelayed() bool {
 	return d != nil && d.Relayed
 }
 
-// withOwnSession returns a released agent's revoke of a stand-in as that of the term itself.
+// withOwnSession returns an old client's revoke of a stand-in as that of the term itself.
 func (f *recordApplier) withOwnSession(d *journal.Revoke) *journal.Revoke {
 	if f.group.Released == nil || !strings.HasPrefix(d.Session, relayPrefix) {
 		return d

@@ -4,7 +4,7 @@ import "time"
 
 // runBeforeEnd stands in for the state that the end of a job's election has erased under the rules before
 // JobDeadlines, or returns nil. The last confirmed term counts as the run of the period in which it began.
-// Applying a record must not depend on that, since released versions don't.
+// Applying a record must not depend on that, since the hashes of stored views don't.
 func (c *Component) runBeforeEnd() *jobState {
 	j, i := c.job(), c.Intent
 	if j != nil && (j.Confirmed != 0 || j.Latest != nil || j.Unstarted != "" || j.HasOutlastedEnd) {

@@ -9,7 +9,7 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// This file has what only journals from older versions of the rules need. Under today's rules
+// This file has what only journals from older versions of the rules need. Under the newest rules
 // every test of a feature elsewhere in the package is true.
 
 // assumeClaim gives a claim to a reported term from before rule TermOrder, so that it

@@ -35,9 +35,7 @@ func (f *recordApplier) applyTransfer(d *journal.Transfer) judgement {
 	f.component.Handover.Dropped = nil
 	f.view.addPendingTransfer(f.group, f.component)
 
-	// A transfer that an older journald would reject must not raise the group's
-	// version, so that both programs agree on that version; see
-	// legacyRulesAcceptTransfer.
+	// Stored decisions count on the group's version, see legacyRulesAcceptTransfer.
 	if f.component.Term.Yield != nil || isRejectedByOldRules {
 		return f.appliedWithoutVersionBump()
 	}
@@ -243,8 +241,7 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
 }
 
 // settleLease forgets the longer leases of earlier policies (rule ShorterLease).
-// The record has no basis, so released clients find it stale, and it must not
-// raise the version.
+// The record has no basis, and does not raise the version.
 func (f *recordApplier) settleLease(d *journal.Policy) judgement {
 	if d.Settles != f.group.Configured {
 		return f.result(Stale, "the policy has changed since")

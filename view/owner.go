@@ -34,7 +34,7 @@ func (t *Target) noteOwner(owner string) {
 }
 
 // takeObjects lets the next write of a leader to each object of a journal take
-// it over (rule TakeObjects). The record has a policy only for released clients.
+// it over (rule TakeObjects). The record repeats the present policy.
 func (f *recordApplier) takeObjects(d *journal.Policy) judgement {
 	if !samePolicy(f.group.Policy, d.Policy) {
 		f.departFromReleasedRules()

@@ -19,8 +19,7 @@ const (
 // Schedule is a transfer that waits for its time (rule Schedule). The projector then
 // orders it in the operator's name, or rejects it.
 //
-// A released client can't read the record of a schedule. So neither that nor its
-// rejection raises the group's version.
+// Neither its record nor its rejection raises the group's version.
 type Schedule struct {
 	Sequence uint64    `json:"sequence"`
 	At       time.Time `json:"at" clock:"-"`
@@ -74,10 +73,10 @@ func (f *recordApplier) applySchedule(d *journal.Schedule) judgement {
 	return f.appliedWithoutVersionBump()
 }
 
-// applyScheduledTransfer applies the projector's transfer. A released client takes it for an
-// operator's, which is never void but may need an approval, and the group's version follows suit.
+// applyScheduledTransfer applies the projector's transfer. In stored journals the group's version counts it
+// like an operator's, which is never void but may need an approval.
 func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judgement) {
-	countsForReleased := !f.group.needsApproval(d) && f.legacyRulesAcceptTransfer(d)
+	raisesVersion := !f.group.needsApproval(d) && f.legacyRulesAcceptTransfer(d)
 	if why := f.voidReason(d.Decision); why != "" {
 		result = f.result(Void, why)
 	} else if !f.component.Schedule().IsCauseOf(d.Decision) {
@@ -85,7 +84,7 @@ func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judg
 	} else if result = f.applyTransfer(d); result.Verdict == Applied {
 		f.component.Handover.Schedule = nil
 	}
-	f.raisesGroupVersion = countsForReleased
+	f.raisesGroupVersion = raisesVersion
 	return result
 }
 

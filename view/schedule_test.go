@@ -13,9 +13,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// A released client can't read a schedule, and sees no decision in a transfer. It must
-// count the same versions, also if a record overtakes the scheduled transfer.
-func TestReleasedClientsFollowASchedule(t *testing.T) {
+// Stored decisions count on the versions of a fold that can't read a schedule, and sees
+// no decision in a transfer, also if a record overtakes the scheduled one.
+func TestAScheduleKeepsTheVersionsOfOlderRules(t *testing.T) {
 	alice := journal.Order{Actor: "alice", Reason: "test"}
 	for name, c := range map[string]struct {
 		approvals []string

@@ -13,8 +13,8 @@ import (
 // A leader whose regular signs of life have stopped may be dead, or only cut off. So it keeps
 // its term and its address, but who leads is not known from its last sign on (rule LeaderSilent).
 //
-// Notes begin and end that time. A record `stale` could not, because for
-// released clients only a health report ends one, and many leaders have no checks.
+// Notes begin and end that time. A record `stale` could not, because
+// only a health report ends one, and many leaders have no checks.
 
 // silenceObserver names the interruptions that the silence of a leader causes.
 const silenceObserver = "heartbeats"
@@ -209,7 +209,7 @@ func (d *decider) hasStayedSilent() bool {
 }
 
 // noteSignsOfLife records what only the heartbeats show: that a leader has lapsed or fallen silent, or is back (rule Facts).
-// Such a note is never void, and leaves the group's version alone, since released clients know it as the projector's.
+// Such a note is never void, and leaves the group's version alone.
 func (d *decider) noteSignsOfLife() {
 	t := d.component.Term
 	if t == nil {

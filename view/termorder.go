@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -136,9 +137,9 @@ func hasKnownSlowClock(k *contest, wait time.Duration) bool {
 }
 
 // isFromOlderClient holds for a client that would not see a refusal, and so never report again.
-// Its join has neither a principal nor a version of the rules.
+// Its join has neither a principal nor a version of the rules. Rules 11 have no such ground.
 func isFromOlderClient(k *contest, _ time.Duration) bool {
-	return k.mayCountAtArrival() && k.sender().mayFoldReleasedRules()
+	return !k.group.has(feature.AskingClients) && k.mayCountAtArrival() && k.sender().mayFoldReleasedRules()
 }
 
 // followsHigherRevision takes a second report or a second term, so that no single event wins.

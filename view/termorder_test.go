@@ -38,8 +38,8 @@ type trueHistory struct {
 	attempts   uint64
 	deliveries []delivery
 
-	view, released *view.View
-	records        []journal.Record
+	view    *view.View
+	records []journal.Record
 }
 
 type delivery struct {
@@ -48,7 +48,7 @@ type delivery struct {
 }
 
 func newTrueHistory(t *rapid.T, p publishers) *trueHistory {
-	h := &trueHistory{publishers: p, t: t, now: epoch, view: view.New(), released: view.New()}
+	h := &trueHistory{publishers: p, t: t, now: epoch, view: view.New()}
 	h.random = rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 	h.maxDelay = rapid.SampledFrom([]time.Duration{time.Second, 30 * time.Second, 5 * time.Minute}).Draw(t, "delay")
 	for i := range h.clocks {
@@ -111,8 +111,6 @@ func (h *trueHistory) deliver() (shown []string) {
 		}
 		for _, p := range h.view.Decide(d.at, emptyLiveness(), neverBusy) {
 			e := p.Events("projector/p", 1, d.at)[0]
-			decision, _ := journal.DecisionOf(e.Data)
-			require.Equal(h.t, h.released.Group("g").Version, decision.Basis, "a released client must heed the decision")
 			require.Equal(h.t, view.Applied, h.apply(delivery{d.at, e}).Verdict)
 		}
 	}
@@ -126,7 +124,6 @@ func (h *trueHistory) apply(d delivery) view.Result {
 	h.records = append(h.records, r)
 	result := h.view.Apply(&r)
 	h.t.Logf("%s %s %s %s: %s %s", d.at.Sub(epoch), d.event.ID, journal.SessionOf(d.event.Data), d.event.Time.Sub(epoch), result.Verdict, result.Reason)
-	applyByRules(h.released, 2, r)
 	return result
 }
 

@@ -118,7 +118,7 @@ func TestNATSLimits(t *testing.T) {
 	require.NoError(t, watcher.Stop())
 
 	// A stream of the API counts too, until the client closes it.
-	api := &http.Client{Transport: natsapi.Transport{Conn: n.connect("noisy").Conn()}}
+	api := &http.Client{Transport: &natsapi.Transport{Conn: n.connect("noisy").Conn()}}
 	var open io.Closer
 	watch := func() bool {
 		response, err := api.Get("nats://journald/v1/watch?group=shop") //nolint:bodyclose // closed below

@@ -142,13 +142,16 @@ func requiredForm(pattern string) string {
 
 // NameForms lists the forms of an identity's name, for messages.
 const NameForms = "token:NAME, certificate:NAME, kubernetes:NAMESPACE/ACCOUNT, " +
-	"oidc:NAME or oidc-group:NAME"
+	"oidc:NAME, oidc-group:NAME or " + NATSAccount
+
+// NATSAccount is the identity that all users of the journal's own NATS account share.
+const NATSAccount = "nats:account"
 
 // IsName reports whether a name has one of the [NameForms].
 func IsName(name string) bool {
 	kind, rest, _ := strings.Cut(name, ":")
 	kinds := []string{"token", "certificate", "kubernetes", "oidc", "oidc-group"}
-	return rest != "" && slices.Contains(kinds, kind)
+	return name == NATSAccount || rest != "" && slices.Contains(kinds, kind)
 }
 
 func validatePatterns(patterns []string) error {

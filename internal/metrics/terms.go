@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
@@ -121,12 +120,8 @@ func endLabel(e tracker.Ending) string {
 }
 
 // leaderlessAt returns the component's time without a leader until now.
-func (s *componentStats) leaderlessAt(c *view.Component, now time.Time, rules int) time.Duration {
+func (s *componentStats) leaderlessAt(c *view.Component, now time.Time) time.Duration {
 	periods := s.track.All(tracker.Nanos(now), tracker.Present{})
-	// Under older rules the time after a finished holder counts only once a successor comes. Rule Wanted knows that at once.
-	if c.Vacancy().End == journal.EndFinished && !feature.WantedLeaders.In(rules) {
-		periods = slices.DeleteFunc(periods, func(p tracker.Period) bool { return p.IsOpen })
-	}
 	// A late record may shorten a gap, but a counter must never decrease.
 	s.scraped = max(s.scraped, s.settled+s.track.Downtime(s.group, periods))
 	return s.scraped

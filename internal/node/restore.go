@@ -21,7 +21,7 @@ func Restore(ctx context.Context, c Config, r *backup.Restore) (sequence uint64,
 	if n.segments, err = OpenSegments(&c.Settings.Archive, c.Environment); err != nil {
 		return 0, err
 	}
-	// An owner of an earlier release has no mark, and shows itself by uploads in two intervals.
+	// An owner that has not marked its archive yet shows itself by uploads in two intervals.
 	r.Lease = max(r.Lease, LongestLease(&c.Settings.Config), 2*time.Duration(c.Settings.Archive.Interval))
 	return n.restore(ctx, r)
 }

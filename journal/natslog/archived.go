@@ -50,8 +50,7 @@ func (l *Log) archive() Archive {
 	return l.opts.Archive
 }
 
-// HasRetention reports whether the stream was rebuilt so that it can be cut. No
-// client that has connected since folds the records itself.
+// HasRetention reports whether the stream was rebuilt so that it can be cut.
 func (l *Log) HasRetention() bool { return l.hasRetention.Load() }
 
 // LastCut returns the newest sequence that is known to be only in the archive.

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
@@ -128,6 +129,9 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, c
 	}
 	if err := checkRoom(); err != nil {
 		return nil, err
+	}
+	if !l.opts.Importing { // a new journal has the newest rules, see RedirectOldClients
+		config = identity.With(config, natsapi.GatewayMetadata, natsapi.ForAllClients)
 	}
 	config.MaxBytes = l.wantedSize(ctx, 0)
 	return l.createWithIdentity(ctx, config)

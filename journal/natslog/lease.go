@@ -226,7 +226,7 @@ func (l *Lease) isAbandoned(ctx context.Context, entry jetstream.KeyValueEntry) 
 	}
 	_, subject, _ := strings.Cut(string(entry.Value()), " ")
 	if time.Since(l.seenAt) < abandonedAfter || !strings.HasPrefix(subject, inboxPrefix(l.js.Conn())) {
-		return false // an earlier release names no subject, and one with another prefix may be out of reach
+		return false // a subject with another prefix may be out of reach
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, maxRenewInterval)

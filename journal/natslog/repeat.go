@@ -12,8 +12,8 @@ import (
 
 // An event is a repeat only of one with the same group and principal, but
 // JetStream compares nothing except message ids. A message is first sent with its
-// plain id, source|id. Released versions use that too, so a retry is recognized
-// across an upgrade, and a new id costs one round trip.
+// plain id, source|id. Publishers on NATS use that too, so their retries are
+// recognized, and a new id costs one round trip.
 //
 // If the plain id is known, the request leaves the queue with its other events
 // unsent, and its caller reads the record:

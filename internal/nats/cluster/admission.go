@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -15,7 +14,7 @@ import (
 // The credentials of members without an identity.
 const (
 	empty   = "empty"
-	unnamed = "unnamed" // it has a journal of an earlier release, or runs one
+	unnamed = "unnamed" // its stored journal has no id yet
 )
 
 const (
@@ -54,7 +53,7 @@ func admits(own, other string) bool {
 }
 
 func (a *admission) Admits(name, credential string) bool {
-	if isAdmitted := admits(a.credential, cmp.Or(credential, unnamed)); isAdmitted || a.credential == empty {
+	if isAdmitted := admits(a.credential, credential); isAdmitted || a.credential == empty {
 		return isAdmitted
 	}
 	a.mu.Lock()
@@ -63,7 +62,7 @@ func (a *admission) Admits(name, credential string) bool {
 	maps.DeleteFunc(a.callers, func(_ string, at time.Time) bool { return time.Since(at) > refusalMemory })
 	a.callers[name] = a.strangerAt
 	if name == "" {
-		a.stranger = "a server runs an earlier release"
+		a.stranger = "a server does not say which journal it has"
 	}
 	if time.Since(a.loggedAt) > reportedFor {
 		a.loggedAt = time.Now()
@@ -82,7 +81,7 @@ func describe(credential string) string {
 	if id := identity.Parse(credential); id != "" {
 		return id.Describe()
 	}
-	return "a journal of an earlier release"
+	return "a journal without an id"
 }
 
 // strangerRemedy destroys nothing, since a member can't tell which side is right.

@@ -9,7 +9,7 @@ import (
 )
 
 // SmallestStore returns the least nats.maxStore of the members, and whether all have stated
-// theirs. One that is away or of an earlier release does not.
+// theirs. One that is away does not.
 func (m *Member) SmallestStore(ctx context.Context) (smallest int64, isOfAll bool) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
 	defer cancel()

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/nats-io/nats.go"
 
@@ -20,12 +21,17 @@ import (
 // request to the identity with which Conn has authenticated.
 type Transport struct {
 	Conn *nats.Conn
+
+	isDirect atomic.Bool
 }
+
+// MayRenewDirectly reports whether the newest response had a [DirectHeader].
+func (t *Transport) MayRenewDirectly() bool { return t.isDirect.Load() }
 
 // RoundTrip implements [http.RoundTripper]. The whole request must fit in one
 // NATS message, or the error wraps [journal.ErrInvalid]. RoundTrip returns with
 // the first reply, and the rest of the body is fetched as it is read.
-func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	m := nats.NewMsg(Subject)
 	maps.Copy(m.Header, r.Header)
 	m.Header.Set(RequestHeader, r.Method+" "+r.URL.RequestURI())
@@ -43,9 +49,16 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("%w: %d bytes at once; max_payload of the NATS server is %d",
 			journal.ErrInvalid, m.Size(), t.Conn.MaxPayload())
 	}
+	if errors.Is(err, nats.ErrNoResponders) {
+		return nil, fmt.Errorf("no journald listens on %s; it is down, is older than this client, or may not subscribe there: %w", Subject, err)
+	}
+	if denial := t.Conn.LastError(); err != nil && errors.Is(denial, nats.ErrPermissionViolation) {
+		return nil, fmt.Errorf("%w; the NATS user must be allowed to publish to %s and %s> (%s)", err, Subject, BodyPrefix, denial.Error())
+	}
 	if err != nil {
 		return nil, err
 	}
+	t.isDirect.Store(header.Get(DirectHeader) != "")
 
 	status, err := strconv.Atoi(header.Get(StatusHeader))
 	if err != nil {

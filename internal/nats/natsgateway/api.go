@@ -14,6 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 )
@@ -66,6 +67,9 @@ func (g *Gateway) serveAPI(ctx context.Context, r *request) *api.Problem {
 		cancel:   cancel,
 		owner:    r.sender.Name,
 		requests: make(chan *request, 1),
+	}
+	if r.sender.Name == access.NATSAccount && g.opts.DirectHeartbeats() {
+		w.Header().Set(natsapi.DirectHeader, "true")
 	}
 	w.requests <- r // the first part answers the original request
 

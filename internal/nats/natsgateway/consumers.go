@@ -61,7 +61,7 @@ func (g *Gateway) createConsumer(
 		return refusal
 	}
 	w := &watch{owner: r.sender, stream: stream, config: config}
-	w.fitTo(g.rules())
+	w.fitTo(g.opts.Access().Rules)
 	for _, filter := range config.FilterSubjects {
 		group, component := scopeOf(stream, filter)
 		if refusal := g.opts.Service.AdmitRead(ctx, group, component); refusal != nil {
@@ -94,7 +94,7 @@ func (g *Gateway) createConsumer(
 func (g *Gateway) mayRead(id *access.Identity, stream string, filters []string) bool {
 	for _, filter := range filters {
 		group, component := scopeOf(stream, filter)
-		if g.rules().Allow(id, access.Read, group, component) == nil {
+		if g.opts.Access().Rules.Allow(id, access.Read, group, component) == nil {
 			return false
 		}
 	}
@@ -140,7 +140,7 @@ func (g *Gateway) supervise(ctx context.Context, w *watch, release func()) {
 // begin again, and resumes at once. Any other just goes on reading.
 func (g *Gateway) checkConsumer(ctx context.Context, w *watch, isStopping bool) (reply consumerReply, err error) {
 	next := watch{owner: w.owner, stream: w.stream, config: new(*w.config)}
-	next.fitTo(g.rules())
+	next.fitTo(g.opts.Access().Rules)
 	mustEnd := isStopping || !g.mayRead(w.owner, w.stream, next.config.FilterSubjects)
 	if !mustEnd && slices.Equal(next.config.FilterSubjects, w.config.FilterSubjects) {
 		_, err = g.callJetStream(ctx, consumerInfoPrefix+w.id(), nil, &reply)

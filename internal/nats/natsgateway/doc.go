@@ -1,9 +1,9 @@
-// Package natsgateway applies journald's access control to NATS clients.
+// Package natsgateway answers the requests of NATS clients, and applies journald's access control to them.
 //
 // NATS permissions restrict the subjects that a client publishes to, but
 // neither the payload nor the reply subject. That is too little to protect the
-// journal, so no client is admitted to the NATS account that holds it. Each
-// identity has an account of its own, which imports the gateway's subjects
+// journal, so no identity is admitted to the NATS account that holds it. Each
+// has an account of its own, which imports the gateway's subjects
 // under a prefix that names the sender:
 //
 //	the client publishes to    journald.api

@@ -23,7 +23,7 @@ import (
 // The gateway's own connection has full rights, so a client's payload is never
 // passed on. Each request is built anew from the fields that were checked.
 func (g *Gateway) serveJetStream(ctx context.Context, r *request) *api.Problem {
-	if len(g.rules().Of(r.sender)) == 0 {
+	if len(g.opts.Access().Rules.Of(r.sender)) == 0 {
 		return forbidden("no rule of auth.rules gives " + r.sender.Name + " a role")
 	}
 
@@ -132,19 +132,17 @@ func (g *Gateway) streamInfo(ctx context.Context, r *request) *api.Problem {
 		return unavailable(err)
 	}
 
-	// Mark the reply, so that journald's own clients can tell that they are
-	// behind the gateway.
+	// By this mark, an instance notices that nats.url leads to another one's gateway.
 	if info.Config.Metadata == nil {
 		info.Config.Metadata = map[string]string{}
 	}
 	info.Config.Metadata[natsapi.GatewayMetadata] = natsapi.FromGateway
 	if info.Config.Name == natsnames.Journal {
-		// These hold for every client of the gateway, and released ones insist on them.
-		info.Config.DenyPurge, info.Config.Subjects = true, []string{eventPrefix + ">"}
+		info.Config.Subjects = []string{eventPrefix + ">"} // the gateway takes events during a rebuild too, and clients check that
 	}
 	// Node's client takes a refused direct get for a missing key, so steer clients
 	// to getMessage. The accounts on external servers may not permit that subject.
-	if _, isExternal := g.opts.Senders.(External); !isExternal && g.opts.Access() != nil {
+	if _, isExternal := g.opts.Senders.(External); !isExternal {
 		info.Config.AllowDirect = false
 	}
 

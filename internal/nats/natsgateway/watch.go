@@ -92,7 +92,7 @@ func (w *watch) fitTo(rules access.Rules) {
 	c := w.config
 	filter := cmp.Or(c.Metadata[allKeysMetadata], strings.Join(c.FilterSubjects, " "))
 	isAll := slices.Contains([]string{">", leadersPrefix + ">", leadersPrefix + "*.*"}, filter)
-	if !isAll || w.stream != leadersStream || w.owner.Name == anonymous {
+	if !isAll || w.stream != leadersStream {
 		return
 	}
 	c.Metadata = map[string]string{allKeysMetadata: filter}

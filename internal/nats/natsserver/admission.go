@@ -14,7 +14,7 @@ type Admission interface {
 	// after [Options.PrepareDataDir], and must not be empty.
 	Credential() string
 
-	// Admits judges another server. An earlier release has no credential.
+	// Admits judges another server. Both are empty if it presents no credential.
 	Admits(name, credential string) bool
 
 	// WasRefused is called when another server has refused this one.

@@ -40,7 +40,7 @@ type test interface {
 
 func emptyStory(t test) *story {
 	s := &story{t: t, view: view.New(), now: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)}
-	s.live = view.Liveness{Lapsed: map[view.Holder]time.Time{}, Ended: map[view.Holder]view.Ending{}, Redirected: true}
+	s.live = view.Liveness{Lapsed: map[view.Holder]time.Time{}, Ended: map[view.Holder]view.Ending{}}
 	s.takeOver()
 	return s
 }

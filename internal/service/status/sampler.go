@@ -273,7 +273,7 @@ func (s *Sampler) sampleRenewal(ctx context.Context) {
 }
 
 // sampleActivity notes whether an instance is active. It reads the lease only if
-// none says so of itself, as is the case with instances of earlier versions.
+// none says so of itself, as when the roll call is denied.
 func (s *Sampler) sampleActivity(ctx context.Context) {
 	var holder string
 	var leaseRead bool

@@ -35,7 +35,7 @@ func newImport(p *cli.Process) *cobra.Command {
 			"the others run `journald serve` on empty directories: they wait, and copy it.\n\n" +
 			"The file is read twice: it is checked completely before anything is stored. After an\n" +
 			"interruption the same command continues. No journald serves the journal before it is\n" +
-			"complete.\n\n" +
+			"complete.\n\n" + oldHeartbeats + "\n\n" +
 			"--from makes a new journal from the log of another system:\n" +
 			"  k8s-audit         audit logs of Kubernetes API servers, AKS, EKS, or rows of\n" +
 			"                    Azure's table AKSAuditAdmin as JSON\n" +
@@ -109,6 +109,7 @@ func importFile(
 		return cli.NegativeAnswer(fmt.Errorf("%s has no records", file))
 	}
 
+	fmt.Fprintln(p.Err, oldHeartbeats)
 	reader := &hashedReader{Reader: source}
 	im := &importRun{
 		Process:       p,

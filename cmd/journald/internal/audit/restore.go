@@ -19,6 +19,10 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// oldHeartbeats is advice that no check can replace, since a new journal can't see into another NATS account.
+const oldHeartbeats = "If the old journal was on your own NATS servers, first remove its heartbeats there, with\n" +
+	"`nats stream rm KV_alive`. Leaders that can still renew them go on beside their successors."
+
 func newRestore(p *cli.Process) *cobra.Command {
 	var file string
 	var r backup.Restore
@@ -36,6 +40,7 @@ func newRestore(p *cli.Process) *cobra.Command {
 			"Stop every instance of the lost journal first, and use empty data directories. In a\n" +
 			"cluster, restore on one member while the others run `journald serve`. After an\n" +
 			"interruption, run the command again.\n\n" +
+			oldHeartbeats + "\n\n" +
 			"The command refuses an archive whose journal is alive. Restored into another archive\n" +
 			"beside its living original, the journal is a passive copy until `journald promote`.\n\n" +
 			"--drill verifies the backup, restores it into a scratch directory, and says how much a\n" +
@@ -85,6 +90,7 @@ func restore(ctx context.Context, p *cli.Process, effective *config.Effective, n
 		r.SourceLocation = backup.Absolute(name)
 	}
 
+	fmt.Fprintln(p.Err, oldHeartbeats)
 	fmt.Fprintf(p.Err, "Checking that no journal still writes to %s. Right after a crash this can take a minute.\n",
 		cli.Printable(backup.Absolute(effective.Archive.Location)))
 	logger := p.NewLogger(effective.Log, new(slog.LevelVar))

@@ -1,0 +1,149 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/journal"
+)
+
+func TestGatewayRefusesLargeBatch(t *testing.T) {
+	events := make([]journal.Event, 6)
+	for i := range events {
+		events[i] = join("jm-1")
+		require.NoError(t, events[i].SetAttribute("padding", strings.Repeat("x", 200<<10)))
+	}
+	_, err := protocol{scheme: "nats://"}.open(t, newTestServer(t).nats).Append(t.Context(), events...)
+	require.ErrorContains(t, err, "max_payload")
+	require.True(t, client.IsPermanent(err))
+}
+
+// onOwnNATS starts journald as the user journald of a separate NATS server, and opens a client as the user service.
+func onOwnNATS(t *testing.T, journald, service *server.Permissions, rules access.Rules) (*testServer, client.Client) {
+	_, url := natsenv.Server(t, func(o *server.Options) {
+		o.Users = []*server.User{
+			{Username: "journald", Password: "x", Permissions: journald},
+			{Username: "service", Password: "x", Permissions: service},
+		}
+	})
+	srv := newStoppedServer(t)
+	srv.adjust = func(c *config.Effective) {
+		c.NATS = config.NATS{URL: "nats://journald:x@" + natsenv.Address(url), MaxBytes: 16 << 20, Replicas: 1}
+		c.Auth.Rules = rules
+	}
+	srv.start()
+	t.Cleanup(srv.stop)
+	return srv, protocol{scheme: "nats://"}.open(t, "service:x@"+natsenv.Address(url))
+}
+
+func mayPublish(subjects ...string) *server.Permissions {
+	return &server.Permissions{Publish: &server.SubjectPermission{Allow: subjects}}
+}
+
+func renew(ctx context.Context, c client.Client, revision uint64) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return c.Renew(ctx, alive.Key{Group: group, Candidate: "jm-1"}, alive.Heartbeat{Incarnation: "1"}, revision)
+}
+
+// The rights are those of docs/operations/own-nats.md.
+func TestRenewalsNeedNoJournaldOnOwnServers(t *testing.T) {
+	srv, c := onOwnNATS(t, nil, mayPublish("journald.api", "journald.body.>", "$JS.API.STREAM.INFO.*",
+		"$KV.alive.>", "$JS.API.STREAM.MSG.GET.KV_alive"), nil)
+	_, err := c.Append(t.Context(), join("jm-1"))
+	require.NoError(t, err)
+
+	srv.stop()
+	revision, err := renew(t.Context(), c, 0)
+	require.NoError(t, err)
+	_, err = renew(t.Context(), c, 0)
+	conflict, ok := errors.AsType[*alive.Conflict](err)
+	require.True(t, ok, "%v", err)
+	require.Equal(t, revision, conflict.Found.Revision)
+
+	_, err = c.Append(t.Context(), grant("jm-1", "S1"))
+	require.ErrorContains(t, err, "no journald listens on journald.api")
+	require.False(t, client.IsPermanent(err))
+}
+
+func TestRenewalsGoThroughAnEmbeddedJournald(t *testing.T) {
+	srv := newTestServer(t)
+	c := protocol{scheme: "nats://"}.open(t, srv.nats)
+	_, err := c.Append(t.Context(), join("jm-1"))
+	require.NoError(t, err)
+	_, err = c.Renew(t.Context(), alive.Key{Group: group, Candidate: "jm-1"}, alive.Heartbeat{}, 0)
+	require.ErrorContains(t, err, "invalid-heartbeat", "only journald checks the incarnation")
+}
+
+func TestUserThatMayNotWriteHeartbeatsAsksJournald(t *testing.T) {
+	_, c := onOwnNATS(t, nil, mayPublish("journald.api", "journald.body.>", "$JS.API.STREAM.INFO.*"), nil)
+	_, err := c.Append(t.Context(), join("jm-1"))
+	require.NoError(t, err)
+	_, err = renew(t.Context(), c, 0)
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+	_, err = renew(t.Context(), c, 0)
+	require.NoError(t, err)
+}
+
+func TestUserThatMayNotAskIsToldWhy(t *testing.T) {
+	_, c := onOwnNATS(t, nil, mayPublish("leadership.>", "$JS.>", "$KV.>"), nil)
+	_, err := renew(t.Context(), c, 0)
+	require.ErrorContains(t, err, "must be allowed to publish to journald.api and journald.body.>")
+}
+
+func TestJournaldStartsWithoutTheRightToAnswer(t *testing.T) {
+	_, c := onOwnNATS(t, &server.Permissions{Subscribe: &server.SubjectPermission{Deny: []string{"journald.>"}}}, nil, nil)
+	_, err := c.Append(t.Context(), join("jm-1"))
+	require.ErrorContains(t, err, "may not subscribe there")
+}
+
+func TestUsersOfTheJournalsAccountNeedARole(t *testing.T) {
+	_, c := onOwnNATS(t, nil, nil, access.Rules{{Role: "admin", To: []string{"token:jm-1"}}})
+	_, err := c.Append(t.Context(), join("jm-1"))
+	require.ErrorContains(t, err, access.NATSAccount)
+	require.True(t, client.IsPermanent(err))
+
+	rule := access.Rule{Role: "publisher", To: []string{"nats:account"}, Groups: []string{group}}
+	require.NoError(t, rule.Validate())
+	srv, c := onOwnNATS(t, nil, nil, access.Rules{rule})
+	acks, err := c.Append(t.Context(), join("jm-1"))
+	require.NoError(t, err)
+	records, err := srv.Log.Read(t.Context(), acks[0].Sequence, 1)
+	require.NoError(t, err)
+	require.Equal(t, access.NATSAccount, records[0].Event.Principal())
+	srv.stop()
+	_, err = renew(t.Context(), c, 0)
+	require.NoError(t, err)
+}
+
+// An identity may have 4,096 open requests, but all candidates without one share an account.
+func TestThousandsFollowOverNATS(t *testing.T) {
+	c := protocol{scheme: "nats://"}.open(t, newTestServer(t).nats)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	var followers, waiting sync.WaitGroup
+	defer followers.Wait()
+	defer cancel()
+	for i := range 4200 {
+		waiting.Add(1)
+		isServed := sync.OnceFunc(waiting.Done)
+		followers.Go(func() {
+			defer isServed()
+			_ = c.Follow(ctx, fmt.Sprint("k", i), func(client.Standing) error { isServed(); return nil })
+		})
+	}
+	waiting.Wait()
+	require.NoError(t, ctx.Err())
+}
