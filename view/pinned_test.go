@@ -195,6 +195,13 @@ var themes = map[string]theme{
 		"watch entry=null vacant=lapsed; <leave a; join a knows=RULES|join a knows=RULES incarnation=i2; leave a incarnation=i2|>; <revoke expired late=20s" + byObserver + "|>",
 		"policy approvals.orders=[\"transfer\"]; transfer b force=true; wait 2h; decide; policy",
 	}},
+	"mutes": {"policy <|managed> <|optional=jobs*>; " + joinAll + "decide; grant a S0; confirm ready=true", []string{
+		"mute <@30s|@5m|@-1s> <|in=|in=db>; <revoke lost|silent WHO; wait 2m|>; decide",
+		"unmute <|in=>; decide",
+		"alive WHO; health WHO pass; <decide|grant WHO SESSION>; confirm ready=<true|false>; <ready false|>",
+		"grant WHO SESSION in=jobs/nightly; confirm in=jobs/nightly; revoke lost in=jobs/nightly; wait 1m; decide",
+		"wait 20s; expired WHO; decide",
+	}},
 	"drifts": {`policy <authority=journal targets=[{"name":"cm","kind":"zk"}]|authority=backend onErase=alert targets=[{"name":"cm","kind":"k8s/configmap","guarded":true}]>; grant a S0; confirm`, []string{
 		"grant WHO SESSION; confirm; <push cm ok|push cm superseded error=test|push cm failed error=test permanent=true|>",
 		"watch target=cm revision=$sequence <|sequence=$intent|sequence=9999> <|owner=other> <|by=candidate/k> <|holder=$holder> " +

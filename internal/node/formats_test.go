@@ -23,18 +23,27 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// fixture is a copy of files that a release wrote: v3 is the format of 0.2.0,
-// v4 that of 0.3.0, v5 that of 0.4.0, v6 that of 0.5.0, and v7 that of 0.6.0.
-// The write.sh beside them tells what is in them.
+// fixture is a copy of files that a release wrote. v1 is the format of the preview, v2 that of 0.1.0,
+// and so on up to v8, that of 0.7.0. The write.sh beside them tells what is in them.
 type fixture struct {
+	dir     string
 	config  node.Config
-	id      string         // of the journal, by the archive's mark; v3 has none
+	id      string         // of the journal, by the archive's mark; v3 and older have none
 	Summary verify.Summary // by that release's own verify
 }
 
 func withEachFormat(t *testing.T, name string, test func(*testing.T, *fixture)) {
+	withFormats(t, []string{"v3", "v4", "v5", "v6", "v7", "v8"}, name, test)
+}
+
+// withEarlyFormats is for the releases that had no archive.
+func withEarlyFormats(t *testing.T, name string, test func(*testing.T, *fixture)) {
+	withFormats(t, []string{"v1", "v2"}, name, test)
+}
+
+func withFormats(t *testing.T, formats []string, name string, test func(*testing.T, *fixture)) {
 	t.Parallel()
-	for _, format := range []string{"v3", "v4", "v5", "v6", "v7"} {
+	for _, format := range formats {
 		t.Run(format, func(t *testing.T) {
 			t.Parallel()
 			test(t, unpackFixture(t, filepath.Join("testdata", format), name))
@@ -43,7 +52,8 @@ func withEachFormat(t *testing.T, name string, test func(*testing.T, *fixture)) 
 }
 
 func unpackFixture(t *testing.T, folder, name string) *fixture {
-	dir, f := t.TempDir(), &fixture{}
+	dir := t.TempDir()
+	f := &fixture{dir: dir}
 	files, err := zip.OpenReader(filepath.Join(folder, name))
 	require.NoError(t, err)
 	require.NoError(t, os.CopyFS(dir, files))
@@ -57,10 +67,13 @@ func unpackFixture(t *testing.T, folder, name string) *fixture {
 	f.config.Settings, err = config.Load(config.Sources{File: filepath.Join(folder, "journald.yaml"), Env: []string{
 		"JOURNALD_LISTEN=127.0.0.1:0",
 		"JOURNALD_DATA=" + filepath.Join(dir, "data"),
-		"JOURNALD_ARCHIVE_LOCATION=" + filepath.Join(dir, "archive"),
 	}})
 	require.NoError(t, err)
+	if f.config.Settings.Archive.Location == "" {
+		return f
+	}
 
+	f.config.Settings.Archive.Location = filepath.Join(dir, "archive")
 	segments, err := node.OpenSegments(&f.config.Settings.Archive, nil)
 	require.NoError(t, err)
 	mark, err := segments.ReadMark(t.Context())
@@ -103,6 +116,22 @@ func testDataDirectory(t *testing.T, f *fixture) {
 	v, err := n.Archive.View(t.Context(), func(s archive.Snapshot) bool { return s.Sequence <= f.Summary.Last })
 	require.NoError(t, err)
 	f.replay(t, "http://"+n.Address(), v)
+}
+
+func TestEarlyDataDirectories(t *testing.T) { withEarlyFormats(t, "data.zip", testEarlyDataDirectory) }
+
+func testEarlyDataDirectory(t *testing.T, f *fixture) {
+	require.NoError(t, os.Chmod(f.config.Settings.SealKey(), 0o600))
+	n := f.serve(t)
+	require.Positive(t, n.Projector.InitialSequence(), "a start must use the release's snapshot")
+}
+
+func TestEarlyExports(t *testing.T) { withEarlyFormats(t, "export.zip", testEarlyExport) }
+
+func testEarlyExport(t *testing.T, f *fixture) {
+	got := f.audit(t, filepath.Join(f.dir, "journal.jsonl"))
+	require.Equal(t, f.Summary.Root, got.Root)
+	require.Equal(t, f.Summary.Decisions, got.Decisions)
 }
 
 func TestRestoreOfReleases(t *testing.T) { withEachFormat(t, "archive.zip", testRestore) }
