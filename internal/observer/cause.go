@@ -48,7 +48,7 @@ func (r *Recorder) RecordCause(ctx context.Context, key Key, holder *journal.Lea
 	if cause.Epoch == 0 {
 		return nil
 	}
-	// Older rules must take the target neither for a lock nor for one of the group.
+	// The suffix tells the target from the lock, and from the targets of the group.
 	_, err = r.appendEvents(ctx, key, time.Now(), &journal.Watch{Target: r.sourceName + " (cause)", Cause: &cause})
 	return err
 }

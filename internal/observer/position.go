@@ -39,8 +39,8 @@ type Position struct {
 	// UnknownWorkloads has elections in Kubernetes whose workload the source can't find.
 	UnknownWorkloads []Key `json:"unknownWorkloads,omitempty"`
 
-	// Takeover is the epoch of the instance that has saved the position, or 0 for
-	// an older release. The recorder sets it.
+	// Takeover is the epoch of the instance that has saved the position, or 0 in one
+	// that an older release has stored. The recorder sets it.
 	Takeover uint64 `json:"takeover,omitzero"`
 }
 

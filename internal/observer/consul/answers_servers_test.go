@@ -3,7 +3,6 @@
 package consul_test
 
 import (
-	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,28 +36,13 @@ func TestSessionReturns(t *testing.T) {
 	require.Equal(t, []string{"grant a", "grant b", "grant c", "revoke a", "grant a"}, j.Terms())
 }
 
-func TestKindsOfLocksUnderOlderRules(t *testing.T) {
+func TestSemaphoreIsNoElection(t *testing.T) {
 	t.Parallel()
 	s, j := server{t, testenv.Consul(t)}, observertest.New(t)
-	j.UseRules(8)
 	a := s.session("release")
 	s.put("kv/apps/pool/"+a+"?flags=16210313421097356768&acquire="+a, "") // as api.Semaphore does
 	j.Run(source(t, s.Addr()))
 	j.AwaitFault("consul", "no election was found below /apps/")
-
-	s.acquire("apps/mutex", a, "")
-	j.AwaitState("consul", "mutex", "consul leads")
-	s.put("kv/apps/mutex?release="+a, "")
-	j.AwaitState("consul", "mutex", "ended")
-
-	// As `consul lock` does for a job with a name.
-	job := s.session("release")
-	s.acquire("apps/job", job, "runner")
-	j.AwaitState("consul", "job", "runner leads")
-	s.put("kv/apps/job?release="+job, "runner")
-	s.Send(http.MethodDelete, "/v1/kv/apps/job", "")
-	s.put("session/destroy/"+job, "")
-	j.AwaitState("consul", "job", "ended")
 
 	s.acquire("apps/leader", a, "a")
 	j.AwaitState("consul", "leader", "a leads")

@@ -35,7 +35,7 @@ type keyValue struct {
 }
 
 // session is a session in Consul's JSON. It is zero if it is gone, or may not be read.
-type session struct{ Node, Behavior, TTL string }
+type session struct{ Node string }
 
 // key returns a key, or nil if there is none. The index is then that of the last change of any key.
 func (c client) key(ctx context.Context, name string) (k *keyValue, index uint64, err error) {
@@ -72,14 +72,12 @@ func (c client) trees(ctx context.Context, names []string) (map[string]*keyValue
 	return found, nil
 }
 
-// session returns a session, and the index of the last change of any session.
-func (c client) session(ctx context.Context, id string) (_ session, index uint64) {
+func (c client) session(ctx context.Context, id string) session {
 	var found []session
-	index, err := c.call(ctx, "session/info/"+id, url.Values{}, nil, &found)
-	if err != nil || len(found) == 0 {
-		return session{}, index // the token may not have the right
+	if _, err := c.call(ctx, "session/info/"+id, url.Values{}, nil, &found); err != nil || len(found) == 0 {
+		return session{} // the token may not have the right
 	}
-	return found[0], index
+	return found[0]
 }
 
 // call decodes the response to a read into target, and returns its index.

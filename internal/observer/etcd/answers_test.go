@@ -84,17 +84,6 @@ func TestKindsOfKeys(t *testing.T) {
 
 	s.put("/apps/services/web/a:80", `{"Op":0,"Addr":"a:80","Metadata":null}`, "2")
 	j.AwaitSkipped("etcd", "keys that are no known lock in services/web")
-
-	// Older rules need a guess after an orderly end, in which the key is deleted while its lease lasts.
-	j.UseRules(8)
-	for election, test := range map[string]struct{ lease, value, want string }{
-		"mutex": {"3", "", "ended"},
-		"job":   {"4", "runner", "vacant: finished"},
-	} {
-		s.join(election, test.lease, test.value)
-		s.call("kv/deleterange", map[string]any{"key": []byte("/apps/" + election + "/" + test.lease)})
-		j.AwaitState("etcd", election, test.want)
-	}
 }
 
 func TestGapBeginsAtTheLastRenewal(t *testing.T) {

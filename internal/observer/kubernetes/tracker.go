@@ -60,7 +60,7 @@ func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 	t := &lockTracker{
 		source:                 s,
 		queue:                  q,
-		podFinder:              &podFinder{source: s, recorder: q.recorder, refusedAt: map[string]time.Time{}},
+		podFinder:              &podFinder{source: s, refusedAt: map[string]time.Time{}},
 		began:                  time.Now(),
 		searches:               make(chan struct{}, maxConcurrentSearches),
 		locks:                  map[objectID]*lock{},

@@ -56,26 +56,6 @@ func TestSingleZnodes(t *testing.T) {
 	}
 }
 
-func TestFreeMutexEndsUnderOlderRules(t *testing.T) {
-	j, p := observertest.New(t), newParticipant(t)
-	j.UseRules(8)
-	source := p.newSource()
-	stop := j.Run(source)
-	take := func(name string) string {
-		p.create(source.Scope + "/" + name)
-		defer j.AwaitLeader("zookeeper", name, "192.0.2.7")
-		return p.join(source.Scope+"/"+name, "lock-", "192.0.2.7")
-	}
-	require.NoError(t, p.Delete(take("order-1"), -1))
-	j.AwaitState("zookeeper", "order-1", "ended")
-
-	take("order-2")
-	stop()
-	p.Close()
-	j.Run(source)
-	j.AwaitState("zookeeper", "order-2", "ended")
-}
-
 func TestSkippedAndExcluded(t *testing.T) {
 	j, p := observertest.New(t), newParticipant(t)
 	source := p.newSource()

@@ -78,7 +78,7 @@ func (j *Journal) Append(events ...journal.Event) {
 	require.NoError(j.tb, err)
 }
 
-// UseRules changes the version of the rules, as the last step of an upgrade does.
+// UseRules changes the version of the rules, so that a test can store what an older release has left.
 func (j *Journal) UseRules(version int) {
 	j.tb.Helper()
 	e := sim.Takeover("test", fmt.Sprint("rules-", version), time.Now().UTC())

@@ -11,7 +11,6 @@ import (
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/view"
 )
 
 // InMemory returns a journal that begins with the imported records. Unlike
@@ -20,17 +19,6 @@ func InMemory(tb testing.TB, imported ...journal.Record) *Journal {
 	tb.Helper()
 	log := &sim.Log{Records: imported, Now: func() time.Time { return time.Now().UTC() }}
 	return newJournal(tb, log, observer.NewPositionsInBucket(&memoryBucket{}))
-}
-
-// InMemoryWithRules is like [InMemory], for a journal whose upgrade is not finished.
-func InMemoryWithRules(tb testing.TB, rules int) *Journal {
-	tb.Helper()
-	log := &sim.Log{Now: func() time.Time { return time.Now().UTC() }}
-	j := &Journal{tb: tb, log: log, positions: observer.NewPositionsInBucket(&memoryBucket{}), view: view.New()}
-	takeover := sim.Takeover("test", "takeover", time.Now().UTC())
-	takeover.Data = &journal.Takeover{Instance: "test", Rules: rules}
-	j.Append(takeover)
-	return j
 }
 
 // memoryBucket implements Get and Put, which is all that observer.Positions
