@@ -129,6 +129,20 @@ func TestUsersOfTheJournalsAccountNeedARole(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// NATS goes on giving an instance its share of the requests for minutes after it has frozen, or its host has died.
+func TestRequestThatAFrozenInstanceTakesIsSentAgain(t *testing.T) {
+	srv, c := onOwnNATS(t, nil, nil, nil)
+	frozen, err := srv.Log.JetStream().Conn().QueueSubscribeSync("journald.api", "journald")
+	require.NoError(t, err)
+	require.NoError(t, errors.Join(frozen.AutoUnsubscribe(1), srv.Log.JetStream().Conn().Flush()))
+	for n, taken := 0, 0; taken == 0; n++ {
+		_, err := c.Append(t.Context(), grant("jm-1", fmt.Sprint(n)))
+		require.NoError(t, err)
+		taken, _, err = frozen.Pending()
+		require.NoError(t, err)
+	}
+}
+
 // An identity may have 4,096 open requests, but all candidates without one share an account.
 func TestThousandsFollowOverNATS(t *testing.T) {
 	c := protocol{scheme: "nats://"}.open(t, newTestServer(t).nats)

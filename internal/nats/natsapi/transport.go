@@ -9,9 +9,11 @@ import (
 	"net/http"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/leadership-journal/journald/internal/lib/hung"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -97,7 +99,11 @@ func (b *body) fetch(m *nats.Msg) (nats.Header, error) {
 		return nil, natsconn.ErrDisconnected
 	}
 
-	reply, err := b.conn.RequestMsgWithContext(ctx, m)
+	request := b.conn.RequestMsgWithContext
+	if m.Subject == Subject {
+		request = b.requestAnyInstance
+	}
+	reply, err := request(ctx, m)
 	if err != nil {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
@@ -111,6 +117,31 @@ func (b *body) fetch(m *nats.Msg) (nats.Header, error) {
 	b.unread = reply.Data
 	b.nextSubject = reply.Header.Get(NextHeader)
 	return reply.Header, nil
+}
+
+// requestAnyInstance repeats an overdue request at growing intervals, and returns the first reply. NATS gives each
+// request to one instance, and needs minutes to notice that one is frozen or has lost its host. A repeat is as safe
+// as a request to a second server over HTTP. The earlier ones go on, since all instances may only be slow.
+func (b *body) requestAnyInstance(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+	type outcome struct {
+		reply *nats.Msg
+		err   error
+	}
+	first := make(chan outcome, 1)
+	for wait := hung.OverdueAfter; ; wait *= 2 {
+		go func() { // ends with ctx
+			reply, err := b.conn.RequestMsgWithContext(ctx, m)
+			select {
+			case first <- outcome{reply, err}:
+			default:
+			}
+		}()
+		select {
+		case o := <-first:
+			return o.reply, o.err
+		case <-time.After(wait):
+		}
+	}
 }
 
 // Read implements [io.Reader]. It skips empty parts, and blocks until the
