@@ -64,7 +64,7 @@ Limit.Bytes: "Bytes of events and commands per second. A request is refused if i
 Limit.To: Names of identities, as in a rule.
 Approvals.Orders: The commands that need an [approval](../operations/security.md#approvals), such as `pause` or `forced-transfer`.
 Archive.Region: The bucket's region.
-Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`. This key needs a [finished upgrade](../operations/upgrade.md)."
+Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`."
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
 Retention.ForgetAfter: "How long departed candidates and ended elections stay in the lists, if retention is on. The minimum is 1h, and 0 means no limit."
