@@ -1,0 +1,67 @@
+package io.github.leadershipjournal.manual;
+
+import io.github.leadershipjournal.client.LockRevision;
+import io.github.leadershipjournal.client.Options;
+import io.github.leadershipjournal.client.Orders;
+import io.github.leadershipjournal.client.Reporter;
+import io.github.leadershipjournal.client.Yield;
+import java.nio.file.Paths;
+
+/**
+ * Uses each name that docs/reference/clients.md shows. It is outside the
+ * client's package, so it compiles only while they are public.
+ */
+final class ManualExample {
+  interface Elector {
+    void release(String component);
+
+    void contend(String component);
+  }
+
+  private final Reporter reporter;
+
+  ManualExample(Elector elector) {
+    Options options =
+        Options.of("https://journald-0:8086,https://journald-1:8086", "demo", "web-1")
+            .components("web")
+            .tokenFile(Paths.get("web-1.token"))
+            .caFile(Paths.get("ca.crt"))
+            .build();
+    reporter =
+        Reporter.start(
+            options,
+            new Orders() {
+              @Override
+              public void onYield(Yield order) {
+                elector.release(order.component());
+              }
+
+              @Override
+              public void onStandBack(String component, String reason) {
+                elector.release(component);
+              }
+
+              @Override
+              public void onContend(String component) {
+                elector.contend(component);
+              }
+            });
+  }
+
+  void elected(String session, long czxid) {
+    reporter.granted("web", session, Reporter.UNKNOWN_SESSION, LockRevision.of("zk", czxid));
+    reporter.confirmed("web", session, "http://web-1:8080");
+  }
+
+  void checked(boolean passed, String reason) {
+    reporter.health("disk", passed, reason);
+  }
+
+  void handedOver(String session) {
+    reporter.revoked("web", session, Reporter.RELEASED);
+  }
+
+  void stopped(String session, boolean needsSuccessor) {
+    reporter.revoked("web", session, needsSuccessor ? Reporter.SHUTDOWN : Reporter.FINISHED);
+  }
+}
