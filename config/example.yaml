@@ -181,7 +181,7 @@ groups:
       #                         # moment, so that the system elects a new leader; its jobs restart. Or a map: {"*": alert, "rest*": reelect}
       # graceAfterErase: 5s     # no leader in the target for longer: alert LeaderUnpublished. reelect follows after confirmWithin, if that is longer
       # health: {period: 30s, failureThreshold: 3, successThreshold: 1, staleAfter: 90s, holdDown: 60s, maxYields: 3, window: 10m, silentLeader: hold}
-      #                         # period has no effect: each check has its own, in the agent's file or in the candidate's code
+      #                         # period is for the module kube; other checks have their own, in the agent's file or the candidate's code
       # lease: {duration: 15s, renewEvery: 5s, releaseWithin: 15s}   # only with election: managed
       # balance: none           # or even, with election: managed: the candidates lead equally many components
       # approvals: {orders: [], within: 0s}  # orders that wait for a second identity, such as forced-transfer, policy, pause; 0s: for 15m

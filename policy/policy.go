@@ -103,7 +103,7 @@ type Policy struct {
 // Health sets when a candidate is considered unhealthy, and how often a
 // component may change its leader for that reason.
 type Health struct {
-	Period           Duration `json:"period"`           // time between two runs of a check
+	Period           Duration `json:"period"`           // time between two runs of a check in the module kube
 	FailureThreshold int      `json:"failureThreshold"` // failed runs of a check in a row that make a candidate unhealthy
 	SuccessThreshold int      `json:"successThreshold"` // passed runs of each check in a row that make a candidate healthy again
 	// StaleAfter is the time without a heartbeat or health report after

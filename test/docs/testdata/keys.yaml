@@ -42,7 +42,7 @@ Policy.Authority: "Where journald learns who leads: from events (`journal`), or 
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
 Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is an old name for `alert`. A map sets this per component."
-Health.Period: Ignored, but accepted so that existing files stay valid. Set each check's period in the agent's file or the candidate's code.
+Health.Period: The time between two runs of the health checks of the [module `kube`](kube-module.md). Other checks have their own period, in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: "The maximum number of health failovers of a component within `health.window`."
