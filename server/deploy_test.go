@@ -78,13 +78,15 @@ func (m metricNames) checkExpression(t *testing.T, expr string) {
 	require.Equal(t, strings.Count(expr, "{"), strings.Count(expr, "}"), expr)
 }
 
-// alertNames returns the alerts that the view can raise.
+// alertNames returns the alerts that a running journald can raise.
 func alertNames(t *testing.T) (names []string) {
 	t.Helper()
 	source, err := os.ReadFile("../view/alert_table.go")
 	require.NoError(t, err)
 	for _, m := range regexp.MustCompile(`\balert[A-Z]\w*\s*= "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
-		names = append(names, m[1])
+		if m[1] != "NoSuccessor" { // only stored journals have it
+			names = append(names, m[1])
+		}
 	}
 	require.NotEmpty(t, names)
 	return names
@@ -108,7 +110,7 @@ func TestAlertRules(t *testing.T) {
 	}
 	require.NoError(t, yaml.UnmarshalStrict(text, &file))
 	known, own := knownMetrics(t), alertNames(t)
-	require.Len(t, own, 24)
+	require.Len(t, own, 23)
 	var rules []string
 	for _, r := range file.Groups[0].Rules {
 		known.checkExpression(t, strings.ReplaceAll(r.Expr, "journald:alerts_open", "journald_alerts_active"))

@@ -174,14 +174,6 @@ groups:
             No instance is active, or an instance has applied none of the new records for 30 s. `journald status` and `/readyz?verbose` of
             each instance have the reason. The alert also fires if Prometheus can't scrape journald. After you uninstall journald, the alert
             lasts up to a day. If that was your last installation, remove these rules.
-      - alert: NoSuccessor
-        expr: 'max without (name) (journald:alerts_open{name="NoSuccessor"})'
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.group }}/{{ $labels.component }} has shut down cleanly, and no successor has started"
-          description: >-
-            Unless the service was uninstalled, check why it does not start. You get this warning only during an unfinished upgrade from
-            0.5.0 or older. After the upgrade, journald raises NoLeader instead.
       - alert: LeaderUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
