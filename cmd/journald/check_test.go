@@ -38,12 +38,11 @@ func TestCheck(t *testing.T) {
 
 		s.must("publish", "revoke", "demo/web", "session=S2", "reason=lost")
 		becomes(query.CheckCritical)
-		r = s.run("check", "--format", "nagios")
+		r = s.run("check", "-o", "nagios")
 		require.Regexp(t, `^JOURNALD CRITICAL - NoLeader of demo/web: [^|]+ \(and 1 more\) \| components=1 led=0 alerts=2\ncritical: NoLeader`, r.out)
 		var said query.CheckReport
-		require.NoError(t, json.Unmarshal([]byte(s.run("check", "--format", "json").out), &said))
+		require.NoError(t, json.Unmarshal([]byte(s.run("check", "-o", "json").out), &said))
 		require.Equal(t, "critical", said.State)
-		require.Equal(t, s.run("check", "--format", "json"), s.run("check", "-o", "json"))
 		require.Equal(t, result{query.CheckCritical, "critical", ""}, s.run("check", "-o", "jsonpath={.state}"))
 		require.Contains(t, s.run("check", "-o", "yaml").out, "state: critical\n")
 		require.Equal(t, []string{"NoLeader", "OverlappingTerms"}, []string{said.Concerns[0].Name, said.Concerns[1].Name})
@@ -85,7 +84,7 @@ func TestCheckUnknown(t *testing.T) {
 	s := serve(t)
 	for _, args := range [][]string{
 		{"check", "nobody's"}, {"check", "--server", "nonsense"},
-		{"check", "--format", "xml"}, {"check", "-o", "xml"}, {"check", "a", "b"}, {"check", "--nonsense"},
+		{"check", "-o", "xml"}, {"check", "a", "b"}, {"check", "--nonsense"},
 	} {
 		r := s.run(args...)
 		require.Equal(t, query.CheckUnknown, r.code, "%v: %s%s", args, r.out, r.err)

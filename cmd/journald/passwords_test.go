@@ -20,8 +20,8 @@ func TestPasswordsAreNotPrinted(t *testing.T) {
 	for _, args := range [][]string{
 		{"serve", "--listen", "127.0.0.1:0", "--config", file, "--nats-url", "nats://bob:secret@127.0.0.1:1"},
 		{"serve", "--listen", "127.0.0.1:0", "--config", file, "--nats-url", "bob:secret@127.0.0.1:1"},
-		{"check", "--format", "nagios", "--server", server},
-		{"check", "--format", "json", "--server", server},
+		{"check", "-o", "nagios", "--server", server},
+		{"check", "-o", "json", "--server", server},
 		{"get", "leaders", "--server", server},
 		{"replay", "--server", server},
 		{"export", "--server", server},

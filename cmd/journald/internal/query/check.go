@@ -92,9 +92,7 @@ func newCheck(r *cli.Remote) *cobra.Command {
 
 	c.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return unknownResult(err) })
 	c.Flags().StringVarP(&k.format, "output", "o", "text", strings.Join(checkFormats(), ", ")+", "+cli.JSONPathFormat)
-	c.Flags().StringVar(&k.format, "format", "text", "the same as --output")
 	cli.CompleteFlag(c, "output", cobra.FixedCompletions(checkFormats(), cli.NoFileCompletion))
-	cli.CompleteFlag(c, "format", cobra.FixedCompletions(checkFormats(), cli.NoFileCompletion))
 	return c
 }
 
