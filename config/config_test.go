@@ -315,22 +315,19 @@ func TestBytes(t *testing.T) {
 	}
 }
 
-// Both clusters have a restserver. Load still accepts such a file.
+// Both clusters have a restserver.
 func TestFlinkClustersNeedTheirOwnGroups(t *testing.T) {
 	group := func(a, b string) string {
 		return "groups:\n- name: prod\n  policy: {authority: backend}\n  targets:\n" +
 			"  - {name: a, kind: k8s/configmap, layout: flink, namespace: ns, object: a-cluster-config-map, guarded: true" + a + "}\n" +
 			"  - {name: b, kind: k8s/configmap, layout: flink, namespace: ns, object: b-cluster-config-map, guarded: true" + b + "}\n"
 	}
-	e, err := load(t, group("", ""))
+	_, err := load(t, group("", ""))
+	require.ErrorContains(t, err, "journald.yaml:6: groups[0].targets[1]: target b is another Flink cluster than target a, and both have a restserver")
+	_, err = load(t, group("", ", components: [dispatcher]"))
+	require.ErrorContains(t, err, "both have dispatcher")
+	_, err = load(t, group(", components: [restserver]", ", components: [dispatcher]"))
 	require.NoError(t, err)
-	require.ErrorContains(t, e.Refused(), "journald.yaml:6: groups[0].targets[1]: target b is another Flink cluster than target a, and both have a restserver")
-	e, err = load(t, group("", ", components: [dispatcher]"))
-	require.NoError(t, err)
-	require.ErrorContains(t, e.Refused(), "both have dispatcher")
-	e, err = load(t, group(", components: [restserver]", ", components: [dispatcher]"))
-	require.NoError(t, err)
-	require.Empty(t, e.Refused())
 }
 
 // Only one group may take the lock of an object.
@@ -341,15 +338,12 @@ func TestObjectIsGuardedByOneGroup(t *testing.T) {
 	group := func(name, word string) string {
 		return "- name: " + name + "\n  policy: {authority: backend, onErase: " + word + "}\n  targets:\n" + target("cm")
 	}
-	e, err := load(t, "groups:\n"+group("a", "reelect")+group("b", `{"*": alert, "rest*": reelect}`))
+	_, err := load(t, "groups:\n"+group("a", "reelect")+group("b", `{"*": alert, "rest*": reelect}`))
+	require.ErrorContains(t, err, "journald.yaml:9: groups[1].targets[0]: target cm is guarded by group a too")
+	_, err = load(t, "groups:\n"+group("a", "reelect")+group("b", "alert"))
 	require.NoError(t, err)
-	require.ErrorContains(t, e.Refused(), "journald.yaml:9: groups[1].targets[0]: target cm is guarded by group a too")
-	e, err = load(t, "groups:\n"+group("a", "reelect")+group("b", "alert"))
-	require.NoError(t, err)
-	require.Empty(t, e.Refused())
-	e, err = load(t, "groups:\n"+group("a", "reelect")+target("again"))
-	require.NoError(t, err)
-	require.ErrorContains(t, e.Refused(), "target again is the same object as target cm, and both have a restserver")
+	_, err = load(t, "groups:\n"+group("a", "reelect")+target("again"))
+	require.ErrorContains(t, err, "target again is the same object as target cm, and both have a restserver")
 }
 
 // The error mentions the missing quotes.

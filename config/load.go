@@ -100,6 +100,7 @@ func Load(s Sources) (*Effective, error) {
 	}
 
 	d.problems = append(d.problems, e.check(s)...)
+	d.problems = append(d.problems, e.Refused()...)
 	if len(d.problems) > 0 {
 		return nil, d.problems
 	}

@@ -12,12 +12,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Refused returns the problems that make `journald config validate` fail.
-// journald itself still starts with them, because older versions accepted these
-// files.
-//
-// All of them are conflicts between two targets: two Flink targets of one group
-// that show the same component, or two groups that would both force elections
+// Refused returns the conflicts between two targets, for which [Load] fails: two Flink targets
+// of one group that show the same component, or two groups that would both force elections
 // through the same lock.
 func (e *Effective) Refused() Problems {
 	var problems Problems

@@ -484,18 +484,24 @@ func TestConfigCommands(t *testing.T) {
 	require.Equal(t, cli.ExitUsage, r.code)
 	require.Contains(t, r.err, "k8s/configmap")
 
-	require.NoError(t, os.WriteFile(name, []byte(`
+	const oneCluster = `
 groups:
 - name: prod
   policy: {authority: backend, onErase: restore}
   targets:
   - {name: a, kind: k8s/configmap, layout: flink, namespace: flink, object: a-cluster-config-map, guarded: true}
+`
+	require.NoError(t, os.WriteFile(name, []byte(oneCluster), 0o600))
+	r = call(t.Context(), "", nil, "config", "validate", "--config", name)
+	requireExit(t, r, cli.ExitOK, "Warning: journald.yaml:4: groups[0].policy.onErase: restore acts as alert")
+
+	require.NoError(t, os.WriteFile(name, []byte(oneCluster+`
   - {name: b, kind: k8s/configmap, layout: flink, namespace: flink, object: b-cluster-config-map, guarded: true}
 `), 0o600))
-	r = call(t.Context(), "", nil, "config", "validate", "--config", name)
-	require.Equal(t, cli.ExitUsage, r.code, r.err)
-	require.Contains(t, r.err, "Warning: journald.yaml:4: groups[0].policy.onErase: restore acts as alert")
-	require.Contains(t, r.err, "target b is another Flink cluster than target a")
+	const conflict = "target b is another Flink cluster than target a"
+	requireExit(t, call(t.Context(), "", nil, "config", "validate", "--config", name), cli.ExitUsage, conflict)
+	requireExit(t, call(t.Context(), "", nil, "serve", "--config", name, "--data", t.TempDir(), "--listen", "127.0.0.1:0"),
+		cli.ExitUsage, conflict)
 }
 
 func TestCompletion(t *testing.T) {

@@ -89,11 +89,6 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 				fmt.Fprintf(p.Err, "Warning: %s\n", warning)
 			}
 
-			// The server only logs these problems, because older versions
-			// accepted such files. Validation is stricter.
-			if refused := effective.Refused(); len(refused) > 0 {
-				return refused
-			}
 			if c.Flags().Changed("server") && effective.NATS.URL == "" {
 				if err := checkReplicas(c.Context(), p.Err, remote, effective.NATS.Replicas); err != nil {
 					return err
