@@ -431,6 +431,23 @@ func TestEventsFromWindows(t *testing.T) {
 	require.Less(t, answer.StatusCode, 300)
 }
 
+func TestLineEndsOfEvents(t *testing.T) {
+	t.Parallel()
+	s := serve(t, "--data", t.TempDir())
+	publish := func(file string) result { return call(t.Context(), file, s.environ, "publish", "-f", "-") }
+	const event = `{"kind":"grant","group":"demo","component":"web","candidate":"web-1","session":"S1"}`
+	for end, advice := range map[string]string{"\n": "tail -n +501", "\r\n": "tail -n +501", "\r": "remove them from the file"} {
+		r := publish(strings.Repeat(event+end, 501) + "nonsense" + end)
+		requireExit(t, r, cli.ExitUsage, "line 502")
+		require.Contains(t, r.err, "the first 500 lines are stored")
+		require.Contains(t, r.err, advice)
+	}
+
+	r := publish(fromPowerShell(t, strings.Repeat(event+"\r\n", 500)+"nonsense"))
+	requireExit(t, r, cli.ExitUsage, "remove them from the file") // tail would cut off the mark
+	requireExit(t, publish(fromPowerShell(t, event)[2:]), cli.ExitUsage, "UTF-16 without a byte order mark")
+}
+
 func TestReload(t *testing.T) {
 	t.Parallel()
 	name := filepath.Join(t.TempDir(), "journald.yaml")

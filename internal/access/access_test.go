@@ -84,6 +84,7 @@ func TestTokenFileVariants(t *testing.T) {
 		require.ErrorIs(t, err, access.ErrRefused, name)
 	}
 	for text, want := range map[string]string{
+		"a\x00l\x00":                     "UTF-16 without a byte order mark",
 		"alice":                          "line 1 is not NAME HASH",
 		"# x\nalice " + token:            "line 2: the hash of alice is not sha256:",
 		"alice sha256:00":                "the hash of alice",

@@ -98,11 +98,11 @@ func (t *Tokens) Authenticate(r *http.Request) (*Identity, error) {
 // while its hash is on a malformed line.
 func readTokens(path string, previous tokenOwners) (tokenOwners, error) {
 	text, err := utf8text.ReadRaw(path)
-	if err == nil {
-		text, err = utf8text.Clean(text)
-	}
 	if err != nil {
 		return previous, fmt.Errorf("read the tokens: %w", err)
+	}
+	if text, err = utf8text.Clean(text); err != nil {
+		return previous, fmt.Errorf("read the tokens in %s: %w", path, err)
 	}
 
 	owners, malformed, err := parseTokens(string(text))

@@ -184,17 +184,22 @@ func decompress(file io.Reader) (io.Reader, error) {
 
 	in := bufio.NewReaderSize(file, bufferSize)
 	// If Peek fails, reading the first line runs into the same error.
-	switch head, _ := in.Peek(3); {
+	switch head, _ := in.Peek(utf8text.MarkSize); {
 	case bytes.HasPrefix(head, []byte(gzipMagic)):
 		return gzip.NewReader(in)
 	case utf8text.IsPlain(head):
 		return in, nil
 	}
 
+	text, err := utf8text.NewReader(in)
+	if err != nil {
+		return nil, err
+	}
+
 	// PowerShell has also ended each line with CRLF. A record has CR only in
 	// escaped form, and the hashes show any other change.
 	isCR := runes.Predicate(func(r rune) bool { return r == '\r' })
-	return transform.NewReader(utf8text.NewReader(in), runes.Remove(isCR)), nil
+	return transform.NewReader(text, runes.Remove(isCR)), nil
 }
 
 // readHeader reads the first line and returns a reader of the following blocks.

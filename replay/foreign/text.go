@@ -27,7 +27,11 @@ func openText(in io.Reader) (*bufio.Reader, error) {
 		}
 		text = bufio.NewReaderSize(unzipped, size)
 	}
-	return utf8text.NewReader(text), nil
+	text, err := utf8text.NewReader(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: it %w", ErrUnreadable, err)
+	}
+	return text, nil
 }
 
 // maxEntrySize is the maximum size of a JSON object in a log, in bytes.

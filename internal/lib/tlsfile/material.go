@@ -98,9 +98,12 @@ func readPEM(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Text around the blocks may be in any encoding.
-	if clean, err := utf8text.Clean(text); err == nil {
+	clean, err := utf8text.Clean(text)
+	switch {
+	case err == nil:
 		return clean, nil
+	case bytes.Contains(text, []byte("-----BEGIN ")): // text around the blocks may be in any encoding
+		return text, nil
 	}
-	return text, nil
+	return nil, fmt.Errorf("%s %w", path, err)
 }

@@ -1,5 +1,5 @@
-// Package utf8text reads text as UTF-8, however it was saved. Editors on
-// Windows add a byte order mark, and the > of Windows PowerShell writes UTF-16.
+// Package utf8text reads text as UTF-8, by its byte order mark if it has one. Editors
+// on Windows add that mark, and the > of Windows PowerShell writes UTF-16 with it.
 package utf8text
 
 import (
@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -21,70 +20,66 @@ import (
 // MaxFileSize is the size in bytes of the largest file that is read as a whole.
 const MaxFileSize = 16 << 20
 
-const byteOrderMark = "\ufeff"
+// MarkSize is the number of bytes that [IsPlain] needs.
+const MarkSize = len("\ufeff")
 
-// detect returns the encoding of a text from its first three bytes, and the
-// length of its byte order mark. The encoding is nil for UTF-8.
-func detect(head []byte) (enc encoding.Encoding, mark int) {
-	little := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	big := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	switch {
-	case len(head) < 2:
-		return nil, 0
-	case bytes.HasPrefix(head, []byte(byteOrderMark)):
-		return nil, len(byteOrderMark)
-	case head[0] == 0xff && head[1] == 0xfe:
-		return little, 2
-	case head[0] == 0xfe && head[1] == 0xff:
-		return big, 2
+// decoder converts text by its byte order mark, and leaves text without one as it is.
+func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
 
-	// Without a mark, a leading ASCII character gives the encoding away:
-	// exactly one of its two bytes is zero.
-	case head[0] != 0 && head[1] == 0:
-		return little, 0
-	case head[0] == 0 && head[1] != 0:
-		return big, 0
+// checkStart refuses UTF-16 without a mark, for which a parser would only name an invalid character.
+func checkStart(text []byte) error {
+	if len(text) >= 2 && bytes.Count(text[:2], []byte{0}) == 1 {
+		return errors.New("has a zero byte in its first character, like UTF-16 without a byte order mark; save it as UTF-8")
 	}
-	return nil, 0
-}
-
-// IsPlain reports whether a text begins as UTF-8 without a byte order mark.
-func IsPlain(head []byte) bool {
-	enc, mark := detect(head)
-	return enc == nil && mark == 0
-}
-
-// NewReader returns a reader of the text in UTF-8, without a byte order mark.
-// Its buffer has the size of that of in.
-func NewReader(in *bufio.Reader) *bufio.Reader {
-	head, _ := in.Peek(len(byteOrderMark)) // the next read will return the same error
-	enc, mark := detect(head)
-	_, _ = in.Discard(mark) // it is in the buffer
-	if enc == nil {
-		return in
-	}
-	return bufio.NewReaderSize(transform.NewReader(in, enc.NewDecoder()), in.Size())
+	return nil
 }
 
 // Clean returns a text in UTF-8, without a byte order mark.
 func Clean(text []byte) ([]byte, error) {
-	enc, mark := detect(text)
-	if enc == nil {
-		return text[mark:], nil
+	if err := checkStart(text); err != nil {
+		return nil, err
 	}
-	if len(text)%2 != 0 {
+	if _, isUTF16 := byteOrder(text); isUTF16 && len(text)%2 != 0 {
 		return nil, errors.New("begins as UTF-16, but ends within a character; save it as UTF-8")
 	}
-	return enc.NewDecoder().Bytes(text[mark:])
+	text, _, err := transform.Bytes(decoder(), text)
+	return text, err
+}
+
+// IsPlain reports whether a text begins as UTF-8 without a byte order mark.
+func IsPlain(head []byte) bool {
+	clean, err := Clean(head)
+	return err == nil && bytes.Equal(clean, head)
+}
+
+// NewReader returns a reader of the text in UTF-8, without a byte order mark.
+// Its buffer has the size of that of in.
+func NewReader(in *bufio.Reader) (*bufio.Reader, error) {
+	head, _ := in.Peek(MarkSize) // the next read will return the same error
+	if err := checkStart(head); err != nil {
+		return nil, err
+	}
+	if IsPlain(head) { // saves two copies of a large file
+		return in, nil
+	}
+	return bufio.NewReaderSize(transform.NewReader(in, decoder()), in.Size()), nil
+}
+
+// byteOrder returns what the mark of a file in UTF-16 says, which the decoder does not tell.
+func byteOrder(file []byte) (order unicode.Endianness, isUTF16 bool) {
+	if bytes.HasPrefix(file, []byte("\xff\xfe")) {
+		return unicode.LittleEndian, true
+	}
+	return unicode.BigEndian, bytes.HasPrefix(file, []byte("\xfe\xff"))
 }
 
 // EncodeLike returns text in the encoding of a file, so that it can be appended.
 func EncodeLike(file []byte, text string) (string, error) {
-	enc, _ := detect(file)
-	if enc == nil {
+	order, isUTF16 := byteOrder(file)
+	if !isUTF16 {
 		return text, nil
 	}
-	return enc.NewEncoder().String(text)
+	return unicode.UTF16(order, unicode.IgnoreBOM).NewEncoder().String(text)
 }
 
 // ReadAll returns the text of a file in UTF-8, with \n at the ends of its lines.
@@ -94,12 +89,13 @@ func ReadAll(in io.Reader) ([]byte, error) {
 	if err == nil {
 		text, err = Clean(text)
 	}
+	if err == nil {
+		text, err = io.ReadAll(&LineEnds{In: bytes.NewReader(text)})
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	if before, _, found := bytes.Cut(text, []byte{0}); found {
 		return nil, fmt.Errorf("has a zero byte in line %d: it is no text, or it mixes encodings, "+
 			"as after >> in PowerShell; save it as UTF-8", bytes.Count(before, []byte("\n"))+1)

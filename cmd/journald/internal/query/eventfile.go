@@ -27,6 +27,9 @@ type eventFile struct {
 	in    *bufio.Reader
 	array []fileEvent // the unread events of an array; nil for a file of lines
 
+	ends    utf8text.LineEnds
+	isPlain bool // the file has no byte order mark
+
 	line        int // number of the last line that was read
 	count       int // events that were read
 	countBefore int // events before the last batch
@@ -40,7 +43,16 @@ type fileEvent struct {
 // openEventFile prepares to read events. It reads an array at once, so that a
 // mistake in its syntax stores nothing.
 func openEventFile(in io.Reader) (*eventFile, error) {
-	f := &eventFile{in: utf8text.NewReader(bufio.NewReaderSize(in, journal.MaxSize+len("\r\n")))}
+	raw := bufio.NewReader(in)
+	start, _ := raw.Peek(utf8text.MarkSize) // the next read will return the same error
+	f := &eventFile{isPlain: utf8text.IsPlain(start)}
+	text, err := utf8text.NewReader(raw)
+	if err != nil {
+		return nil, err
+	}
+	f.ends.In = text
+	f.in = bufio.NewReaderSize(&f.ends, journal.MaxSize+len("\n"))
+
 	for n := 1; ; n++ {
 		head, _ := f.in.Peek(n) // the next read will return the same error
 		switch {
@@ -51,6 +63,9 @@ func openEventFile(in io.Reader) (*eventFile, error) {
 		}
 	}
 }
+
+// suitsTail reports whether tail can print the rest of the file.
+func (f *eventFile) suitsTail() bool { return f.isPlain && !f.ends.HasLoneCR() }
 
 func (f *eventFile) readArray() error {
 	text, err := utf8text.ReadAll(f.in)

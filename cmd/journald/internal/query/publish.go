@@ -146,6 +146,9 @@ func (p *publishCommand) uploadError(err error, file *eventFile, linesSent int, 
 	if file.array != nil {
 		return fmt.Errorf("%w\nthe first %d events of the array are stored", err, file.countBefore)
 	}
+	if !file.suitsTail() {
+		return fmt.Errorf("%w\nthe first %d lines are stored; remove them from the file, and publish it again", err, linesSent)
+	}
 	return fmt.Errorf("%w\nthe first %d lines are stored; continue with\n"+
 		"  tail -n +%d %s | journald publish -f -",
 		err, linesSent, linesSent+1, shell.File(p.file))

@@ -75,7 +75,7 @@ func addTokenLine(path, name, line string) (err error) {
 		return cli.UsageError(fmt.Errorf("read the file of tokens: %s: %w", path, err))
 	}
 
-	for existing := range strings.Lines(strings.ReplaceAll(string(text), "\r", "\n")) {
+	for existing := range strings.Lines(string(text)) {
 		if fields := strings.Fields(existing); len(fields) > 0 && fields[0] == name {
 			return cli.UsageError(fmt.Errorf(
 				"%s has a token for %s already; delete its line to replace it", path, name))
