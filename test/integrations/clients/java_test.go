@@ -154,36 +154,6 @@ func TestJournaldIsSlowAndRefuses(t *testing.T) {
 	h.requireNoLogs()
 }
 
-// An older journald rejects the "standing" parameter of a heartbeat. The client
-// must still get its heartbeats accepted.
-func TestAnOlderJournald(t *testing.T) {
-	t.Parallel()
-	j := program.Start(t, "--data", t.TempDir())
-	upstream, err := url.Parse(j.URL())
-	require.NoError(t, err)
-	renewed := make(chan struct{}, 1)
-	forward := httputil.NewSingleHostReverseProxy(upstream)
-	forward.ModifyResponse = func(r *http.Response) error {
-		if r.Request.Method == http.MethodPut && r.StatusCode == http.StatusOK {
-			select {
-			case renewed <- struct{}{}:
-			default:
-			}
-		}
-		return nil
-	}
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Has("standing") {
-			r.URL.RawQuery = "unheard-of=true"
-		}
-		forward.ServeHTTP(w, r)
-	}))
-	t.Cleanup(func() { older.CloseClientConnections(); older.Close() })
-	h := start(t, older.URL, "jm-1", "components=rest")
-	wait.Receive(t, "a heartbeat is accepted", renewed)
-	h.requireNoLogs()
-}
-
 // A full queue drops its oldest events. journald must still reach the final
 // state.
 func TestTheQueueIsFull(t *testing.T) {

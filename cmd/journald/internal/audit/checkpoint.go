@@ -239,8 +239,7 @@ func (r *checkpointReader) fetchNewest(
 		return nil, c, err
 	}
 	if response.Consistency == nil {
-		return nil, c, cli.UnreachableError(fmt.Errorf(
-			"the answer of %s lacks the requested proof; it may be an older version", r.Server))
+		return nil, c, cli.UnreachableError(fmt.Errorf("the answer of %s lacks the requested proof", r.Server))
 	}
 
 	// The second response may carry a newer checkpoint than the first.

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
+
+	"github.com/leadership-journal/journald/internal/api"
 )
 
 // A short name stands for the only component whose name ends with it, in whole
@@ -42,6 +45,11 @@ func (r *Remote) retryWithFullName(ctx context.Context, name string, run func(st
 		return err
 	}
 	return run(name)
+}
+
+// UnknownName returns the server's error for a name that does not exist.
+func UnknownName(code string, name *api.UnknownName) error {
+	return &Problem{Problem: api.Problem{Type: api.ProblemPrefix + code, Status: http.StatusNotFound, UnknownName: name}}
 }
 
 // IsUnknownName reports whether err is about a name that was not found.

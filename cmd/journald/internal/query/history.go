@@ -118,7 +118,7 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*c
 type componentTerm struct {
 	About     string `json:"about"` // GROUP/COMPONENT
 	Group     string `json:"group"`
-	Component string `json:"component"` // the same as About, for older scripts
+	Component string `json:"component"` // the same as About
 	State     string `json:"state"`     // of the component while the term is open, then ended
 	api.Term
 
@@ -209,7 +209,7 @@ func (t *componentTerm) endReason() string {
 	if t.Ended.IsZero() {
 		return "open"
 	}
-	if t.Cause != nil { // an older server has none
+	if t.Cause != nil { // it is nil if the record of the end is lost
 		return t.Cause.Says
 	}
 	return t.Reason

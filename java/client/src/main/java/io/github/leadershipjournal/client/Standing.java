@@ -44,7 +44,7 @@ final class Standing {
   /** The last record that it takes into account. */
   final long sequence;
 
-  /** The latest time of those records; empty if the server is too old to tell. */
+  /** The latest time of those records; empty if the journal has none. */
   final String time;
 
   /** The process that joined last under the name; empty if none did. */
