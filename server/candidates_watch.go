@@ -50,8 +50,7 @@ func (s *Server) watchCandidate(w http.ResponseWriter, r *http.Request) error {
 // untilCutOff returns a context that ends with a 503 when this instance hears no majority of its cluster.
 // The others may go on electing, so a candidate that knows them must not wait until the view is stale.
 func (s *Server) untilCutOff(parent context.Context) (ctx context.Context, stop func()) {
-	member, ok := s.opts.Cluster.(interface{ UntilCutOff() context.Context }) // Cluster is released without it
-	if !ok {
+	if s.opts.Cluster == nil {
 		return parent, func() {}
 	}
 	ctx, cancel := context.WithCancelCause(parent)
@@ -61,7 +60,7 @@ func (s *Server) untilCutOff(parent context.Context) (ctx context.Context, stop 
 		problem.RetryAfter = time.Second
 		cancel(problem)
 	}
-	contact := member.UntilCutOff()
+	contact := s.opts.Cluster.UntilCutOff()
 	if contact.Err() != nil {
 		cutOff()
 	}

@@ -39,7 +39,7 @@ type (
 	// Metrics exports journald's Prometheus metrics. It implements [projector.Meter].
 	Metrics = metrics.Metrics
 	// MetricsOptions configure [Metrics].
-	MetricsOptions = metrics.MetricsOptions
+	MetricsOptions = metrics.Options
 )
 
 // NewMetrics registers all metrics.
@@ -56,6 +56,9 @@ type Cluster interface {
 	// CopiesError returns nil once every local copy has caught up since the
 	// start, and from then on. Until then it names the reason.
 	CopiesError() error
+
+	// UntilCutOff returns a context that ends when this instance hears no majority of its cluster.
+	UntilCutOff() context.Context
 
 	// RemoveMember takes a member out of the cluster. Its error wraps
 	// [api.ErrNoSuchMember] or [api.ErrRemovalRefused] if it declines to.

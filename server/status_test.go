@@ -22,6 +22,8 @@ func (*fakeCluster) Members() map[string]bool {
 	return map[string]bool{"test": true, "old": true, "lost": false}
 }
 
+func (*fakeCluster) UntilCutOff() context.Context { return context.Background() }
+
 func (c *fakeCluster) CopiesError() error {
 	if c.isBehind.Load() {
 		return errors.New("the copy of KV_alive is behind")

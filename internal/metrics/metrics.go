@@ -17,8 +17,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// MetricsOptions configure [Metrics].
-type MetricsOptions struct { //nolint:revive // package server has released this name
+// Options configure [Metrics].
+type Options struct {
 	Since  uint64 // newest record at the start; older ones are not counted
 	Sealed uint64 // number of records that the newest checkpoint covers at the start
 	// MaxSeries limits the components, and the targets of groups, with
@@ -39,7 +39,7 @@ type MetricsOptions struct { //nolint:revive // package server has released this
 //
 // Metrics is safe for concurrent use.
 type Metrics struct {
-	opts MetricsOptions
+	opts Options
 
 	appendedTotal  *prometheus.CounterVec
 	appendDuration prometheus.Histogram
@@ -92,7 +92,7 @@ const (
 )
 
 // New registers all metrics.
-func New(registerer prometheus.Registerer, opts MetricsOptions) (*Metrics, error) {
+func New(registerer prometheus.Registerer, opts Options) (*Metrics, error) {
 	buckets := prometheus.ExponentialBuckets(0.0002, 2.5, 12)
 	m := &Metrics{
 		opts:                      opts,

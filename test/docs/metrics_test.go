@@ -35,7 +35,7 @@ are left out, or summed up under the label value "other".
 func TestGeneratedMetrics(t *testing.T) {
 	s := newShell(t)
 	reference := &metricReference{t: t}
-	_, err := metrics.New(reference, metrics.MetricsOptions{})
+	_, err := metrics.New(reference, metrics.Options{})
 	require.NoError(t, err)
 	require.NoError(t, reference.Register(natsserver.NewClientRegistry(nil, slog.New(slog.DiscardHandler)).Metrics()))
 	slices.Sort(reference.rows)
