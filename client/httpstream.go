@@ -92,7 +92,7 @@ type follower struct {
 
 	notified        bool      // notify has been called
 	lastSequence    uint64    // sequence of the state in the last call of notify
-	lastTime        time.Time // time of that state; zero if the server is too old to tell
+	lastTime        time.Time // time of that state; zero if the journal is empty
 	holdsLease      bool      // that state has a managed term
 	everConnected   bool      // an earlier stream was opened successfully
 	streamDelivered bool      // the current stream has delivered a state
@@ -122,7 +122,7 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 
 	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {api.Changes}}
 	if len(f.client.servers) > 1 {
-		header.Add("Prefer", api.QuickKeepAlive) // an older server reads only the first line
+		header.Add("Prefer", api.QuickKeepAlive)
 	}
 	if f.notified {
 		// The server may not have this record yet. Then it waits for

@@ -193,7 +193,7 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 	}
 
 	if errors.Is(err, access.ErrStaleConnection) {
-		// Released clients give up their leases at a 401. They repeat a request
+		// Clients give up their leases at a 401. They repeat a request
 		// after a 408 (RFC 9110, section 15.5.9), and then show their new
 		// certificate. Under HTTP/2 the header becomes a GOAWAY.
 		w.Header().Set("Connection", "close")

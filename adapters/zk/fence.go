@@ -19,11 +19,10 @@ import (
 // this, each fence node has a child with a unique name, the generation, and
 // each write checks that this child exists.
 //
-// A fence with an owner is stored in the claim of the entry's path. Earlier
-// versions have only GROUP/COMPONENT there, and keep the fence under the names of
-// group and target, where journals with separate paths meet. The first write with
-// an owner moves it. An earlier version then finds no fence and a foreign claim,
-// so it refuses to write.
+// A fence with an owner is stored in the claim of the entry's path. Stored
+// objects without an owner have only GROUP/COMPONENT there, and their fence under the
+// names of group and target, where journals with separate paths meet. The first write
+// with an owner moves it.
 type fence struct {
 	Sequence       uint64 `json:"sequence"`       // journal sequence of the published leader
 	ProjectorEpoch uint64 `json:"projector"`      // epoch of the instance that wrote it

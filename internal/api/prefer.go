@@ -3,7 +3,7 @@ package api
 import "time"
 
 // Changes is the value of the header Prefer with which a candidate asks for the changes of its
-// standing, and the name of the events that have them. An older server ignores the header.
+// standing, and the name of the events that have them.
 const Changes = "changes"
 
 // QuickKeepAlive is the value of the header Prefer with which a candidate that could use

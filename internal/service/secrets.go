@@ -7,7 +7,7 @@ import (
 )
 
 // hideSecrets removes secrets from the reason of an event, since the journal
-// can't forget them. The Go client does so itself, but older ones and other
+// can't forget them. The Go client does so itself, but other
 // clients send the output of their checks as it is.
 //
 // A person may well write "token: rotated", so most reasons lose only secrets

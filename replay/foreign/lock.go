@@ -82,7 +82,7 @@ const jobPrefix = "job-"
 const unseenEnd = "the log does not show when or why"
 
 // IsUnseenEnd reports whether a term with this reason for its end has ended at
-// an unknown time before its revoke. It also knows the words of earlier versions.
+// an unknown time before its revoke. Stored journals have two wordings.
 func IsUnseenEnd(reason string) bool {
 	return reason == unseenEnd || strings.HasPrefix(reason, "not known when: the log lacks ")
 }

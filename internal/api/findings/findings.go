@@ -1,7 +1,6 @@
 // Package findings judges what needs a look, for `check`, `status` and the page alike.
 //
-// It reads the rows of the API and not the view, so that `check` can also judge
-// a server of an earlier release.
+// It reads the rows of the API and not the view, since `check` runs outside the server.
 package findings
 
 import (

@@ -29,7 +29,7 @@ func (c *caller) id() string {
 
 // sharesIncarnation reports whether another process with the caller's id has written a heartbeat.
 // A client goes on from only one answer to its first request, so all its cursors
-// have one chain, which its heartbeats state. A cursor of an older journald has none.
+// have one chain, which its heartbeats state.
 func (c *call) sharesIncarnation(key alive.Entry) bool {
 	return c.isOwn(key.Incarnation) && key.Run != 0 && c.next.chain != 0 && key.Run != c.next.chain
 }

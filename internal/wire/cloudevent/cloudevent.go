@@ -124,7 +124,7 @@ func DecodeBase64(text []byte) ([]byte, error) {
 // of the record's content.
 //
 // Such a record can't take effect later, since exports and hashes lack its
-// headers, and released versions have parked it.
+// headers, and stored views have it as parked.
 func Advice(r *journal.Record) string {
 	var members map[string]jsontext.Value
 	kind := r.Subject[strings.LastIndexByte(r.Subject, '.')+1:]

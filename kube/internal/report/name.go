@@ -39,7 +39,7 @@ func (m *member) isOfSibling(s *standing) bool {
 func (m *member) chooseName(ctx context.Context, s *standing) {
 	isFurther := m.isOfSibling(s)
 	if !isFurther && !s.Joined && s.Incarnation != "" {
-		var former standing // an earlier release refuses the name
+		var former standing
 		err := m.client.call(ctx, http.MethodGet, pathOf(m.config.Group, m.furtherName()), nil, &former)
 		isFurther = err == nil && former.Incarnation != ""
 	}

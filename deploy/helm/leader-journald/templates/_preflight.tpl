@@ -1,4 +1,4 @@
-{{/* Not empty if changes are checked. With --reuse-values, an older release has no such value. */}}
+{{/* Not empty if changes are checked. The stored values that --reuse-values takes may lack the key. */}}
 {{- define "journald.hasPreflight" -}}
 {{- if ne (toString (.Values.preflight).enabled) "false" }}true{{ end -}}
 {{- end }}
@@ -17,7 +17,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/*
-The hook counts the members only if both images are 0.6.0 or newer, so `helm upgrade` also counts the ready
+A refusal by the hook leaves a failed revision in Helm's history, so `helm upgrade` first counts the ready
 pods of a cluster. The pods of a growth that has failed are not ready.
 */}}
 {{- define "journald.refuseFewerReplicas" -}}

@@ -59,7 +59,7 @@ spec:
         - name: preflight
           image: {{ include "journald.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- /* Older images accept these flags too. The change may turn TLS on or off, so both schemes are asked. */}}
+          {{- /* The change may turn TLS on or off, so both schemes are asked. */}}
           args: [config, validate, /etc/leader-journald/config/config.yaml, --instance, $(POD_NAME),
             --server, "https://{{ $service }},http://{{ $service }}", --timeout, 10s]
           env:
