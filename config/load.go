@@ -100,7 +100,7 @@ func Load(s Sources) (*Effective, error) {
 	}
 
 	d.problems = append(d.problems, e.check(s)...)
-	d.problems = append(d.problems, e.Refused()...)
+	d.problems = append(d.problems, e.targetConflicts()...)
 	if len(d.problems) > 0 {
 		return nil, d.problems
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// Refused returns the conflicts between two targets, for which [Load] fails: two Flink targets
+// targetConflicts returns the conflicts between two targets, for which [Load] fails: two Flink targets
 // of one group that show the same component, or two groups that would both force elections
 // through the same lock.
-func (e *Effective) Refused() Problems {
+func (e *Effective) targetConflicts() Problems {
 	var problems Problems
 	for i := range e.Groups {
 		g := &e.Groups[i]

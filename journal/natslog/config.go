@@ -449,8 +449,7 @@ func contentRequirements(have *jetstream.StreamConfig) []streamRequirement {
 	}
 }
 
-// CreationGuard knows whether a journal exists elsewhere. It is no function, so that
-// [Options] stay comparable.
+// CreationGuard knows whether a journal exists elsewhere.
 type CreationGuard interface {
 	MayCreateJournal(context.Context) error
 }

@@ -459,7 +459,7 @@ func (w *world) query(result any, timeout time.Duration, args ...string) ([]byte
 // knowsAll reports whether journald names a leader of each election.
 func (w *world) knowsAll() bool {
 	var c check
-	_, err := w.query(&c, time.Second, "check", "--format", "json")
+	_, err := w.query(&c, time.Second, "check", "-o", "json")
 	return err == nil && c.Led == len(w.elections)
 }
 
@@ -475,7 +475,7 @@ type concern struct{ State, Name, About, Says string }
 
 func (w *world) runCheck() {
 	c := check{span: span{from: time.Now()}}
-	if _, err := w.query(&c, 2*time.Second, "check", "--format", "json"); err != nil && w.ctx.Err() == nil {
+	if _, err := w.query(&c, 2*time.Second, "check", "-o", "json"); err != nil && w.ctx.Err() == nil {
 		w.failf("%v", err)
 	}
 	c.to = time.Now()
