@@ -48,8 +48,8 @@ rbac:
   create: true
   causes: true # lets the observer read what has happened to the pod, the workload and the node of a leader, and so also prove its crash and tell an outage from an uninstall
 
-# Before an upgrade or a rollback, a Job refuses an invalid config and fewer
-# replicas than the cluster has members.
+# Before an upgrade or a rollback, a Job refuses an invalid config, fewer
+# replicas than the cluster has members, and a journal whose rules are too old.
 preflight:
   enabled: true
   resources:

@@ -74,9 +74,10 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "validate [FILE]",
 		Short: "List all problems of a configuration",
-		Long: "List all problems of a configuration. With the flag --server, also refuse a nats.replicas that is\n" +
-			"lower than the number of copies of that server's journal. This sends no credentials and verifies no\n" +
-			"certificate, and a server that does not answer within --timeout only causes a warning.",
+		Long: "List all problems of a configuration. With the flag --server, also refuse a running journal whose\n" +
+			"rules are too old for a rolling upgrade to this version, and a nats.replicas that is lower than its\n" +
+			"number of copies. This sends no credentials and verifies no certificate, and a server that does not\n" +
+			"answer within --timeout only causes a warning.",
 		Example: "  journald config validate journald.yaml",
 		Args:    fileArgument(&file),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -89,8 +90,8 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 				fmt.Fprintf(p.Err, "Warning: %s\n", warning)
 			}
 
-			if c.Flags().Changed("server") && effective.NATS.URL == "" {
-				if err := checkReplicas(c.Context(), p.Err, remote, effective.NATS.Replicas); err != nil {
+			if c.Flags().Changed("server") {
+				if err := checkRunningJournal(c.Context(), p.Err, remote, &effective.NATS); err != nil {
 					return err
 				}
 			}

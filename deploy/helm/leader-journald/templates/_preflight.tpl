@@ -17,7 +17,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/*
-A refusal by the hook leaves a failed revision in Helm's history, so `helm upgrade` first counts the ready
+The hook counts the members only if one of them answers, so `helm upgrade` also counts the ready
 pods of a cluster. The pods of a growth that has failed are not ready.
 */}}
 {{- define "journald.refuseFewerReplicas" -}}
