@@ -193,10 +193,8 @@ func (z *zooKeeper) withoutTenancy(file keys) keys {
 	return file
 }
 
-func (z *zooKeeper) deleteParent() { z.deleteTrees("/team/leaders", "/team/leadership-journal") }
-
-func (z *zooKeeper) deleteTrees(leaders, fences string) {
-	_, err := z.admin.Multi(slices.Concat(z.deletions(leaders), z.deletions(fences))...)
+func (z *zooKeeper) deleteParent() {
+	_, err := z.admin.Multi(slices.Concat(z.deletions("/team/leaders"), z.deletions("/team/leadership-journal"))...)
 	require.NoError(z, err)
 }
 

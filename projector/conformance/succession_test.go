@@ -134,69 +134,23 @@ func (s succession) touchesNothing(step func()) {
 	require.Equal(s, before, versions())
 }
 
-func TestObjectsOfEachRelease(t *testing.T) {
-	t.Parallel()
-	for name, open := range realBackends {
-		t.Run(name, func(t *testing.T) {
-			b := open(t)
-			for _, release := range journald.Releases(t) {
-				s, more := newSuccession(t, b), keys{"nats": keys{"maxBytes": "256MiB"}, "zookeeper": keys{}}
-				if z, ok := b.(*zooKeeper); ok { // early releases know neither TLS nor a chroot
-					more = z.withoutTenancy(more)
-				}
-				machine := []string{"--data", t.TempDir(), "--config", s.file(more)}
-				old := release.Program().Start(t, machine...)
-				s.electAt(old, "of "+release.Commit)
-				old.Terminate(time.Minute)
-				upgraded := program.Start(t, machine...)
-				s.finishUpgrade(upgraded)
-				s.awaitOwner(upgraded)
-				s.electAt(upgraded, "after the upgrade from "+release.Commit)
-				upgraded.Terminate(time.Minute)
-				if z, ok := b.(*zooKeeper); ok {
-					z.deleteTrees("/team/leaders", "/leadership-journal")
-				} else {
-					b.deleteParent()
-				}
-			}
-		})
-	}
-}
-
 func TestUpgradeInZooKeeper(t *testing.T) {
 	t.Parallel()
-	upgrades(t, realBackends["zookeeper"])
+	upgrade(t, newZooKeeper(t))
 }
 
 func TestUpgradeInKubernetes(t *testing.T) {
 	t.Parallel()
-	upgrades(t, realBackends["kubernetes"])
+	upgrade(t, newKubernetes(t))
 }
 
-// upgrades begins with c6eb9402, the last release whose objects have no owner.
-func upgrades(t *testing.T, open func(*testing.T) backend) {
-	releases := journald.Releases(t)
-	first := slices.IndexFunc(releases, func(r journald.Release) bool { return r.Commit == "c6eb9402" })
-	require.NotEqual(t, -1, first, "RECENT_RELEASES lacks the last release without owners")
-	for _, release := range releases[first:] {
-		t.Run(release.Commit, func(t *testing.T) { upgrade(t, open(t), release) })
-	}
-}
-
-// upgrade lets a release and this version take turns on one journal.
-func upgrade(t *testing.T, b backend, release journald.Release) {
-	s := newSuccession(t, b)
+// upgrade lets the last release and this version take turns on one journal.
+func upgrade(t *testing.T, b backend) {
+	s, release := newSuccession(t, b), journald.LastRelease(t)
 	_, url := natsenv.Server(t)
 	file := s.file(keys{"nats": keys{"url": url, "maxBytes": "64MiB"}})
 	start := func(p *journald.Program, name string) *journald.Process {
 		return p.Start(t, "--config", file, "--instance", name, "--data", t.TempDir())
-	}
-	tryToFinish := func(p *journald.Process, obstacle string) {
-		if release.HasPresentRules() {
-			s.finishUpgrade(p) // it changes nothing, so the release goes on below
-		} else {
-			s.refuseToFinish(p, obstacle)
-		}
 	}
 
 	old := start(release.Program(), "first")
@@ -214,10 +168,10 @@ func upgrade(t *testing.T, b backend, release journald.Release) {
 	s.electAt(old, "when the old instance acts again")
 
 	upgraded = start(&program, "second")
-	tryToFinish(upgraded, "first runs")
+	s.refuseToFinish(upgraded, "first runs")
 	old.Terminate(time.Minute)
 	s.electAt(upgraded, "while the old instance reboots")
-	tryToFinish(upgraded, "first is away")
+	s.refuseToFinish(upgraded, "first is away")
 	upgraded.Terminate(time.Minute)
 	old = start(release.Program(), "first")
 	s.electAt(old, "after that reboot")

@@ -28,5 +28,5 @@ func TestAllPartsHaveTheVersionOfTheChangelog(t *testing.T) {
 	} {
 		require.Equal(t, want, find(place[0], place[1]), place[0])
 	}
-	require.Equal(t, find("CHANGELOG.md", "the commit `(.+?)`"), find("Makefile", `\nRELEASES := .* (.+)`), "the last release")
+	require.Equal(t, find("CHANGELOG.md", "the commit `(.+?)`"), find("Makefile", `\nLAST_RELEASE := (.+)`), "the last release")
 }

@@ -17,8 +17,8 @@ import (
 
 const fleetSize = 1000
 
-// TestFleet moves a thousand leaders, also while the active member is killed. Then agents of an
-// old release join the same group. With CHAOS=full they are too old to fold its batches.
+// TestFleet moves a thousand leaders, also while the active member is killed. Then agents of the
+// last release join the same group.
 func TestFleet(t *testing.T) {
 	withBothKinds(t, setup{size: 3}, func(j *journald) {
 		var leaders [fleetSize]atomic.Int32
@@ -38,7 +38,7 @@ func TestFleet(t *testing.T) {
 		})
 		j.awaitFleet("that", third)
 
-		j.startAgents(programIn(j.t, "CHAOS_OLD_AGENT"))
+		j.startAgents(programIn(j.t, "CHAOS_RELEASE"))
 		j.harmless("the released agents lose a member", j.inject(blow{"kill", active, lossShows}))
 		third.stop()
 	})

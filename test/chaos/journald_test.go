@@ -32,14 +32,14 @@ import (
 // setup describes a cluster of journald at the beginning of a scenario.
 type setup struct {
 	size       int
-	growsTo    int    // the number of hosts that the clients know, if it is higher
-	identities bool   // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
-	targets    bool   // in Kubernetes and ZooKeeper
-	release    string // the variable that names the members' first program, if that is a release
-	neverPages bool   // a receiver fails the scenario at a critical alert
-	callers    bool   // with identities, the examples in other languages are workers too
-	smallDisks bool   // each member has a file system of its own
-	fastChecks bool   // of the workers' database; their reports triple the load
+	growsTo    int  // the number of hosts that the clients know, if it is higher
+	identities bool // tokens, TLS, and mutual TLS on the routes; NATS clients then use the gateway
+	targets    bool // in Kubernetes and ZooKeeper
+	released   bool // the members begin with the program of the last release
+	neverPages bool // a receiver fails the scenario at a critical alert
+	callers    bool // with identities, the examples in other languages are workers too
+	smallDisks bool // each member has a file system of its own
+	fastChecks bool // of the workers' database; their reports triple the load
 	archive    bool
 	retention  bool // for the next start of a member
 }
@@ -82,8 +82,8 @@ func withJournald(t *testing.T, s setup, story func(*journald)) {
 				j.run("mount -t tmpfs -o size=1g tmpfs %s", j.data(h))
 			}
 		}
-		if s.release != "" {
-			j.program = programIn(t, s.release)
+		if s.released {
+			j.program = programIn(t, "CHAOS_RELEASE")
 		}
 		if s.neverPages {
 			j.startPager()
@@ -235,9 +235,6 @@ func (j *journald) isReady(h *host) bool {
 
 func (j *journald) isWhole() bool {
 	code, body := j.get(j.members[0], "/v1/status")
-	if code == http.StatusNotFound {
-		return true // a release without the route
-	}
 	var status api.Status
 	isBehind := func(c api.Copy) bool { return c.State == api.CopyBehind }
 	return code == http.StatusOK && json.Unmarshal(body, &status) == nil &&

@@ -17,7 +17,7 @@ import (
 
 // selections has the scenarios that run without -run, by the value of CHAOS.
 var selections = map[string]string{
-	"":     "Judge|Loss/identities|CutLink/open|FullDisks|SharedOutage|Majority/two-down|RollingRestart/identities|Upgrade/(last|older)-three|Truth/(install|cluster)|Witnesses",
+	"":     "Judge|Loss/identities|CutLink/open|FullDisks|SharedOutage|Majority/two-down|RollingRestart/identities|Upgrade/three|Truth/(install|cluster)|Witnesses",
 	"wide": "Judge|Loss|CutLink|LaggingBridge|Mix|FullDisks|SharedOutage|Growth|Fault/isolate-journal|Replacement/new|Majority|RollingRestart/identities|Upgrade|Import|Careless/identities|Slip|Single/open|Truth|Fleet/identities|Witnesses",
 	"full": "Judge|Loss|CutLink|LaggingBridge|Mix|FullDisks|SharedOutage|Rollback|Growth|Fault|Replacement|Majority|Restart|SingleOutage|Upgrade|Import|Restore|Careless|Slip|Slowness|Truth|Fleet|Witnesses",
 	"etcd": "Etcd",

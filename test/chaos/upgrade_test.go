@@ -19,23 +19,18 @@ import (
 
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/internal/testenv"
-	"github.com/leadership-journal/journald/view"
 )
 
-// TestUpgrade goes up from a release, back, and up again, and then finishes the
-// upgrade. Agents of both versions lead meanwhile. From a release with the present rules,
-// nothing may ask for the finish, and the release must still verify the journal after it.
+// TestUpgrade goes up from the last release, back, and up again, and then finishes the
+// upgrade. Agents of both versions lead meanwhile.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	for name, s := range map[string]setup{
-		"last-three":  {release: "CHAOS_RELEASE", size: 3},
-		"last-one":    {release: "CHAOS_RELEASE", size: 1, identities: true},
-		"older-three": {release: "CHAOS_OLDER_RULES", size: 3},
-		"older-one":   {release: "CHAOS_OLDER_RULES", size: 1, identities: true},
-		"first-three": {release: "CHAOS_FIRST_RELEASE", size: 3, identities: true},
-		"first-one":   {release: "CHAOS_FIRST_RELEASE", size: 1},
+		"three":      {size: 3},
+		"identities": {size: 3, identities: true},
+		"one":        {size: 1, identities: true},
 	} {
-		s.targets, s.archive, s.neverPages = true, true, true
+		s.released, s.targets, s.archive, s.neverPages = true, true, true, true
 		t.Run(name, func(t *testing.T) {
 			withJournald(t, s, func(j *journald) {
 				(&roundTrip{journald: j, former: j.program, present: programIn(j.t, "CHAOS_PROGRAM")}).travel()
@@ -51,7 +46,6 @@ type roundTrip struct {
 	*journald
 	former, present string       // the programs
 	elections       []*component // of the agents
-	hasSameRules    bool         // in both programs
 
 	reportEnd string           // of a range before the first upgrade
 	report    []map[string]any // on that range, by the release
@@ -63,8 +57,6 @@ func (r *roundTrip) travel() {
 	r.reportEnd = time.Now().UTC().Format(time.RFC3339Nano)
 	r.awaitService(time.Now())
 	r.report = r.readReport()
-	takeovers := r.succeeds(r.ask(r.members[0], "auditor", "get", "events", "--kind", "takeover", "-o", "json"))
-	r.hasSameRules = strings.Contains(takeovers, fmt.Sprintf(`"rules": %d`, view.Rules))
 
 	for i, program := range []string{r.present, r.former, r.present} {
 		r.program = program
@@ -73,21 +65,15 @@ func (r *roundTrip) travel() {
 		r.checkWith(r.former, r.present)
 	}
 
-	if r.hasSameRules {
-		r.requireReminder(false)
-		r.finish("There is no upgrade to finish")
-		r.checkWith(r.former, r.present)
-		return
-	}
 	r.requireReminder(true)
-	r.finish("The upgrade is finished")
+	r.finish()
 	r.checkWith(r.present)
 }
 
-func (r *roundTrip) finish(answer string) {
+func (r *roundTrip) finish() {
 	r.harmless("finish", func() {
 		asked := append(r.peers(r.pick(active)), r.members[0])[0] // a standby, if there is one
-		require.Contains(r.t, r.succeeds(r.ask(asked, "admin", "finish-upgrade")), answer)
+		require.Contains(r.t, r.succeeds(r.ask(asked, "admin", "finish-upgrade")), "The upgrade is finished")
 	})
 	r.requireReminder(false)
 	r.failOver()
@@ -103,7 +89,7 @@ func (r *roundTrip) replaceMembers() {
 	for i, h := range r.shuffled(r.members) {
 		r.restart(h)
 		r.compare()
-		if r.program == r.present && !r.hasSameRules && i == len(r.members)-2 {
+		if r.program == r.present && i == len(r.members)-2 {
 			code, output := r.ask(h, "admin", "finish-upgrade")
 			require.Equal(r.t, exitRefused, code, output)
 		}

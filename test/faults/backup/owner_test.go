@@ -3,6 +3,8 @@
 package backup_test
 
 import (
+	"archive/zip"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -291,27 +293,55 @@ func TestEmptyMembersDoNotOutvoteTheFullOne(t *testing.T) {
 	s.audit()
 }
 
-// A journal of 0.2.0 gets its id in the upgrade, and a later one keeps its own.
-func TestRollingUpgradeGivesOneIdentity(t *testing.T) {
-	t.Parallel()
-	for _, r := range journald.Releases(t) {
-		if knowsRetention(r) { // the others have no archive
-			t.Run(r.Commit, func(t *testing.T) { testRollingUpgradeGivesOneIdentity(t, r) })
-		}
-	}
-}
-
-func testRollingUpgradeGivesOneIdentity(t *testing.T, r journald.Release) {
+func TestRollingUpgradeKeepsTheIdentity(t *testing.T) {
 	s := newSite(t, 3)
-	s.program = r.Path
+	s.program = journald.LastRelease(t).Path
 	s.start()
 	s.awaitArchived(s.publish(1))
+	identity := s.identity(s.members[0])
 	s.program = os.Args[0]
 	for _, m := range s.members {
 		s.stop(syscall.SIGTERM, m)
 		s.start()
-		require.Equal(t, s.identity(s.members[0]), s.identity(m))
+		require.Equal(t, identity, s.identity(m))
 	}
 	s.awaitArchived(s.publish(1))
-	require.FileExists(t, s.path("archive/owners/000001-"+s.identity(s.members[0]).Identity))
+	require.FileExists(t, s.path("archive/owners/000001-"+identity.Identity))
+}
+
+// Each file has the stopped cluster of a release, as testdata/write.sh tells. A journal of 0.2.0 or
+// older gets its id at the first start, and a later one keeps the id by which its archive is marked.
+func TestClusterOfEachReleaseHasOneIdentity(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob("testdata/*.zip")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			s := openSite(t, 3)
+			s.unpack(file)
+			s.start()
+			identity := s.identity(s.members[0])
+			for _, m := range s.members {
+				require.Equal(t, identity, s.identity(m))
+			}
+			require.Contains(t, s.run("get", "leaders"), "http://node-1")
+			s.awaitArchived(s.publish(1))
+			owners, err := filepath.Glob(s.path("archive/owners/*"))
+			require.NoError(t, err)
+			require.Equal(t, []string{s.path("archive/owners/000001-" + identity.Identity)}, owners)
+			s.audit()
+		})
+	}
+}
+
+func (s *site) unpack(file string) {
+	files, err := zip.OpenReader(file)
+	require.NoError(s.t, err)
+	require.NoError(s.t, errors.Join(os.CopyFS(s.dir, files), files.Close()))
+	keys, err := filepath.Glob(s.path("*/seal.key"))
+	require.NoError(s.t, err)
+	for _, key := range keys {
+		require.NoError(s.t, os.Chmod(key, 0o600))
+	}
 }

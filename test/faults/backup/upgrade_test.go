@@ -5,8 +5,6 @@ package backup_test
 import (
 	"os"
 	"os/exec"
-	"slices"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -17,36 +15,29 @@ import (
 )
 
 func TestWayBackAfterARestore(t *testing.T) {
-	t.Parallel()
-	releases := journald.Releases(t)
-	for _, r := range releases[slices.IndexFunc(releases, func(r journald.Release) bool { return r.Commit == "c6eb9402" }):] {
-		t.Run(r.Commit, func(t *testing.T) {
-			s := newSite(t, 1)
-			s.program, s.more = r.Path, managed+withRetention
-			s.start()
-			agent := s.agent(r.Path, "web-1")
-			s.awaitLeader(agent, 0)
-			s.awaitArchived(s.publish(10))
+	s, r := newSite(t, 1), journald.LastRelease(t)
+	s.program, s.more = r.Path, managed+withRetention
+	s.start()
+	agent := s.agent(r.Path, "web-1")
+	s.awaitLeader(agent, 0)
+	s.awaitArchived(s.publish(10))
 
-			s.lose()
-			s.run("restore", "--config", s.file())
-			s.program = os.Args[0]
-			s.start()
-			s.awaitLeader(agent, journal.MinRestored)
-			status := s.run("status")
-			require.Equal(t, !r.HasPresentRules(), strings.Contains(status, "journald finish-upgrade"), status)
-			s.cut()
-			s.stop(syscall.SIGTERM, s.members...)
+	s.lose()
+	s.run("restore", "--config", s.file())
+	s.program = os.Args[0]
+	s.start()
+	s.awaitLeader(agent, journal.MinRestored)
+	require.Contains(t, s.run("status"), "journald finish-upgrade")
+	s.cut()
+	s.stop(syscall.SIGTERM, s.members...)
 
-			s.program = r.Path
-			s.start()
-			s.audit()
-			require.NotContains(t, s.log(s.members[0]), "invalid snapshot")
-			for _, args := range [][]string{{"verify", "--server", s.url()}, {"restore", "--drill", "--config", s.file()}} {
-				output, err := exec.CommandContext(t.Context(), r.Path, args...).CombinedOutput()
-				require.NoError(t, err, "%s", output)
-			}
-		})
+	s.program = r.Path
+	s.start()
+	s.audit()
+	require.NotContains(t, s.log(s.members[0]), "invalid snapshot")
+	for _, args := range [][]string{{"verify", "--server", s.url()}, {"restore", "--drill", "--config", s.file()}} {
+		output, err := exec.CommandContext(t.Context(), r.Path, args...).CombinedOutput()
+		require.NoError(t, err, "%s", output)
 	}
 }
 
