@@ -209,7 +209,7 @@ func TestNATSReadsRecords(t *testing.T) {
 		name := consumer.CachedInfo().Name
 		require.ErrorIs(t, n.connect("root").DeleteConsumer(ctx, "LEADERSHIP", name), jetstream.ErrConsumerNotFound)
 
-		api := &http.Client{Transport: natsapi.Transport{Conn: js.Conn()}}
+		api := &http.Client{Transport: &natsapi.Transport{Conn: js.Conn()}}
 		response, err := api.Get("nats://journald/v1/events?group=shop&kind=grant&limit=1000")
 		require.NoError(t, err)
 		defer response.Body.Close()

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
 func TestForgettingBeginsWithRetention(t *testing.T) {
@@ -33,8 +35,8 @@ func TestForgettingBeginsWithRetention(t *testing.T) {
 	}
 	s.cut()
 	var epoch uint64
-	for _, r := range programs(t) {
-		agent := s.askingAgent(r, r.Commit)
+	for name, program := range map[string]string{"released": journald.LastRelease(t).Path, "present": bin.Command(t.Context()).Path} {
+		agent := s.agent(program, name)
 		epoch = s.awaitLeader(agent, epoch)
 		s.stop(syscall.SIGTERM, agent)
 	}

@@ -68,21 +68,30 @@ type shop struct {
 }
 
 func newShop(t *testing.T) *shop {
-	nodes, namespace, arguments := testenv.ZooKeeper(t), kubeenv.Namespace(t, kube.Config(t)), configureThree(t)
-	for _, args := range arguments {
+	s, more := newShopWithoutJournald(t, "{leaderlessAfter: 10s}")
+	s.arguments = configureThree(t)
+	for _, args := range s.arguments {
 		config, err := os.ReadFile(args[1])
 		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(args[1], fmt.Appendf(config, `
+		require.NoError(t, os.WriteFile(args[1], append(config, more...), 0o600))
+	}
+	s.members = launchAll(t, s.arguments)
+	return s
+}
+
+// newShopWithoutJournald also returns the part of a configuration that names the targets.
+func newShopWithoutJournald(t *testing.T, policy string) (*shop, string) {
+	nodes, namespace := testenv.ZooKeeper(t), kubeenv.Namespace(t, kube.Config(t))
+	config := fmt.Sprintf(`
 kubernetes: {kubeconfig: %q}
 zookeeper: {servers: [%q]}
 groups:
   - name: shop
-    policy: {leaderlessAfter: 10s}
+    policy: %s
     targets:
       - {name: cm, kind: k8s/configmap, layout: json, namespace: %s, object: leaders}
       - {name: zk, kind: zk, layout: json, path: "/leaders/{component}"}
-`, kubeenv.Kubeconfig(t, kube.Config(t)), nodes.Addr(0), namespace), 0o600))
-	}
+`, kubeenv.Kubeconfig(t, kube.Config(t)), nodes.Addr(0), policy, namespace)
 	conn, _, err := zk.Connect(nodes.Servers(), stepTimeout, zk.WithLogger(log.New(io.Discard, "", 0)))
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)
@@ -90,8 +99,8 @@ groups:
 	require.NoError(t, err)
 	before, err := client.ConfigMaps(namespace).List(t.Context(), metav1.ListOptions{})
 	require.NoError(t, err)
-	cluster := &roundRobin{t: t, arguments: arguments, members: launchAll(t, arguments), client: journald.NewClient()}
-	return &shop{roundRobin: cluster, zookeeper: conn, configMaps: client.ConfigMaps(namespace), firstVersion: before.ResourceVersion}
+	cluster := &roundRobin{t: t, client: journald.NewClient()}
+	return &shop{roundRobin: cluster, zookeeper: conn, configMaps: client.ConfigMaps(namespace), firstVersion: before.ResourceVersion}, config
 }
 
 // until lets the replicas take turns until a condition holds.

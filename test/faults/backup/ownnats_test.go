@@ -1,0 +1,178 @@
+//go:build faults
+
+package backup_test
+
+import (
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// managedLease is the lease of [managed].
+const managedLease = 10 * time.Second
+
+// newOwnNATSSite returns instances of the real program, a connection to their NATS server, and a proxy to it for agents.
+func newOwnNATSSite(t *testing.T, size int) (*site, jetstream.JetStream, *testenv.TCPProxy) {
+	s := newSite(t, size)
+	server, url := natsenv.Server(t)
+	s.external, s.more, s.program = url, managed, bin.Command(t.Context()).Path
+	conn, err := nats.Connect(url)
+	require.NoError(t, err)
+	t.Cleanup(conn.Close)
+	js, err := jetstream.New(conn)
+	require.NoError(t, err)
+	return s, js, testenv.NewTCPProxy(t, server.Addr().String())
+}
+
+// awaitRenewals returns when web-1 has gone on renewing for longer than its lease.
+func (s *site) awaitRenewals(js jetstream.JetStream) {
+	s.t.Helper()
+	renewals, until := make(chan *nats.Msg, 100), time.Now().Add(managedLease)
+	sub, err := js.Conn().ChanSubscribe("$KV.alive."+journal.Key("shop", "web-1"), renewals)
+	require.NoError(s.t, err)
+	defer func() { require.NoError(s.t, sub.Unsubscribe()) }()
+	for time.Now().Before(until) {
+		wait.Receive(s.t, "the leader renews", renewals)
+	}
+}
+
+func (s *site) requireStarts(want ...string) {
+	s.t.Helper()
+	starts, working := s.starts()
+	require.Equal(s.t, want, starts)
+	require.Equal(s.t, want[len(want)-1], working)
+}
+
+// moveTo makes an agent the leader of shop/web.
+func (s *site) moveTo(agent *member) {
+	s.t.Helper()
+	s.awaitOutput(agent.name, "get", "candidates", "shop")
+	s.run("transfer", "shop/web", "--to", agent.name, "--force", "--reason", "a test")
+	s.awaitLeader(agent, 0)
+}
+
+func TestLeaderOnOwnNATSOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
+	for name, more := range map[string]string{"plain": "", "retention": withRetention} {
+		t.Run(name, func(t *testing.T) {
+			s, js, proxy := newOwnNATSSite(t, 1)
+			s.more += more
+			if s.start(); more != "" {
+				s.awaitCut(1)
+			}
+			leader := s.agentAt("nats://"+proxy.Addr(), s.program, "web-1")
+			epoch := s.awaitLeader(leader, 0)
+			standby := s.agent(s.program, "web-2")
+			s.awaitOutput("web-2", "get", "candidates", "shop")
+
+			s.stop(syscall.SIGKILL, s.members...)
+			proxy.Cut()
+			proxy.Resume()
+			s.until("the leader has reconnected", func() bool { return strings.Contains(s.log(leader), "nats connection restored") })
+			s.awaitRenewals(js)
+			s.start()
+			s.awaitRenewals(js)
+			require.Equal(t, epoch, s.awaitLeader(leader, 0))
+			s.requireStarts("web-1")
+
+			s.moveTo(standby)
+			s.requireStarts("web-1", "web-2")
+			s.audit()
+		})
+	}
+}
+
+// The operator follows the guide, while the leader still renews its lease without journald.
+func TestLeaderOnOwnNATSStopsForARestore(t *testing.T) {
+	s, js, _ := newOwnNATSSite(t, 1)
+	s.more += withRetention
+	s.start()
+	s.awaitCut(1)
+	leader := s.agent(s.program, "web-1")
+	s.awaitArchived(s.awaitLeader(leader, 0))
+	s.lose()
+	s.awaitRenewals(js)
+	s.requireStarts("web-1")
+
+	require.NoError(t, js.DeleteStream(t.Context(), natsnames.Journal))
+	s.fails("KV_alive", "restore", "--config", s.file())
+	for _, name := range natsnames.Buckets() {
+		if err := js.DeleteStream(t.Context(), name); err != nil {
+			require.ErrorIs(t, err, jetstream.ErrStreamNotFound)
+		}
+	}
+	require.Contains(t, s.run("restore", "--config", s.file()), "first remove its heartbeats")
+	_, working := s.starts()
+	require.Empty(t, working, "the restored journal may elect another leader at once")
+
+	s.start()
+	s.awaitLeader(leader, journal.MinRestored)
+	s.requireStarts("web-1", "web-1")
+	s.audit()
+}
+
+// roll restarts one instance at a time with a program.
+func (s *site) roll(program string) {
+	s.t.Helper()
+	s.program = program
+	for _, m := range s.members {
+		s.stop(syscall.SIGTERM, m)
+		s.start()
+	}
+}
+
+// Without retention, the last release has no gateway on such servers, and its agents apply the records themselves.
+func TestRollingUpgradeOnOwnNATS(t *testing.T) {
+	s, js, _ := newOwnNATSSite(t, 3)
+	present, release := s.program, journald.LastRelease(t).Path
+	s.program = release
+	s.start()
+	first := s.agent(release, "web-1")
+	s.awaitLeader(first, 0)
+	second := s.agent(release, "web-2")
+
+	s.roll(present)
+	s.requireStarts("web-1")
+	s.moveTo(second)
+
+	s.roll(release)
+	afterwards := s.agent(release, "web-3")
+	s.moveTo(afterwards)
+	output, err := exec.CommandContext(t.Context(), release, "verify", "--server", s.url()).CombinedOutput()
+	require.NoError(t, err, "%s", output)
+
+	s.roll(present)
+	s.stop(syscall.SIGTERM, first, second)
+	first = s.agent(present, "web-1")
+	s.moveTo(first)
+	s.fails("Go client of shop (web-3) is connected", "finish-upgrade")
+	require.Contains(t, s.run("status"), "journald finish-upgrade")
+
+	s.stop(syscall.SIGTERM, afterwards)
+	s.awaitOutput("The upgrade is finished", "finish-upgrade")
+	s.until("old clients are redirected", func() bool {
+		stream, err := js.Stream(t.Context(), natsnames.Journal)
+		return err == nil && stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata] != ""
+	})
+	afterwards = s.agent(release, "web-3")
+	s.moveTo(afterwards)
+	s.requireStarts("web-1", "web-2", "web-3", "web-1", "web-3")
+	s.stop(syscall.SIGTERM, s.members...)
+	s.until("the old agent, which asks journald now, misses it", func() bool { return strings.Contains(s.log(afterwards), "no responders") })
+	s.start()
+	s.audit()
+}
