@@ -24,5 +24,5 @@ func ExampleOptions() {
 		logger.Error("can't open a client", "error", err)
 		return
 	}
-	defer func() { _ = c.Close() }()
+	_ = c.Close()
 }

@@ -16,7 +16,7 @@ func ExampleWithSigningKey() {
 		logger.Error("can't open a client", "error", err)
 		return
 	}
-	defer func() { _ = c.Close() }()
+	_ = c.Close()
 }
 
 func openSigning(ctx context.Context, logger *slog.Logger) (client.Client, error) {

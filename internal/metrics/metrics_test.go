@@ -18,11 +18,11 @@ func TestLeaderlessTimeNeverFalls(t *testing.T) {
 	at := func(seconds int) time.Time { return start.Add(time.Duration(seconds) * time.Second) }
 	var c componentStats
 	follow(&c, &view.Component{LeaderlessSince: start}, start)
-	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: start}, at(10)))
+	require.Equal(t, 10*time.Second, c.leaderlessAt(at(10)))
 	follow(&c, &view.Component{}, at(9)) // the grant
-	require.Equal(t, 10*time.Second, c.leaderlessAt(&view.Component{}, at(11)))
+	require.Equal(t, 10*time.Second, c.leaderlessAt(at(11)))
 	follow(&c, &view.Component{LeaderlessSince: at(20)}, at(20))
-	require.Equal(t, 14*time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: at(20)}, at(25)))
+	require.Equal(t, 14*time.Second, c.leaderlessAt(at(25)))
 }
 
 func TestUnobservedTimeIsNotLeaderless(t *testing.T) {
@@ -30,9 +30,9 @@ func TestUnobservedTimeIsNotLeaderless(t *testing.T) {
 	g := &tracker.Track{Interruptions: []view.Interruption{{Observer: "kubernetes", Since: start.Add(time.Second)}}}
 	c := componentStats{group: g}
 	follow(&c, &view.Component{LeaderlessSince: start}, start)
-	require.Equal(t, time.Second, c.leaderlessAt(&view.Component{LeaderlessSince: start}, start.Add(time.Hour)))
+	require.Equal(t, time.Second, c.leaderlessAt(start.Add(time.Hour)))
 	follow(&c, &view.Component{}, start.Add(time.Hour))
-	require.Equal(t, time.Second, c.leaderlessAt(&view.Component{}, start.Add(2*time.Hour)))
+	require.Equal(t, time.Second, c.leaderlessAt(start.Add(2*time.Hour)))
 }
 
 func follow(s *componentStats, c *view.Component, now time.Time) {

@@ -120,7 +120,7 @@ func endLabel(e tracker.Ending) string {
 }
 
 // leaderlessAt returns the component's time without a leader until now.
-func (s *componentStats) leaderlessAt(c *view.Component, now time.Time) time.Duration {
+func (s *componentStats) leaderlessAt(now time.Time) time.Duration {
 	periods := s.track.All(tracker.Nanos(now), tracker.Present{})
 	// A late record may shorten a gap, but a counter must never decrease.
 	s.scraped = max(s.scraped, s.settled+s.track.Downtime(s.group, periods))

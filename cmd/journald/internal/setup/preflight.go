@@ -98,7 +98,7 @@ func awaitJournal(ctx context.Context, servers []string, timeout time.Duration, 
 }
 
 // currentView matches the checks of a server whose view has caught up. Every release prints these two lines.
-var currentView = regexp.MustCompile(`(?ms)^\[\+\] fold: .*^\[\+\] view: sequence [1-9]\d*, viewHash (\S+)`)
+var currentView = regexp.MustCompile(`(?ms)^\[\+\] fold: .*\n\[\+\] view: sequence [1-9]\d*, viewHash (\S+)`)
 
 // read adds what a server tells, and fails unless that includes the version of its view.
 // The hook has no identity, so /v1/status is closed to it.
