@@ -2,10 +2,13 @@ package client
 
 import "time"
 
-// SetStreamTimeout shortens the time without data after which Follow
+// SetStreamTimeout sets the time without data after which Follow
 // reconnects.
 func SetStreamTimeout(c Client, d time.Duration) {
-	if c, ok := c.(*httpClient); ok {
+	switch c := c.(type) {
+	case *httpClient:
+		c.streamTimeout = d
+	case *natsClient:
 		c.streamTimeout = d
 	}
 }

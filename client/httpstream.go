@@ -26,13 +26,15 @@ const (
 	// defaultStreamTimeout is the time without any data after which a stream is
 	// considered broken.
 	defaultStreamTimeout = 12 * time.Second
+	// quickStreamTimeout replaces it over NATS, which can't probe a certain instance, if there are several.
+	quickStreamTimeout = 2500 * time.Millisecond
 )
 
 // holderDoublings keeps a leader's backoff at 200 ms, since its work waits for
 // journald's return. The many others must not flood a server that starts.
 const holderDoublings = 2
 
-var errStreamTimeout = errors.New("the journald has stopped sending data")
+var errStreamTimeout = errors.New("journald has stopped sending data")
 
 // Follow implements [Client]. It reads the candidate's states from a stream of
 // server-sent events. When the stream breaks, it backs off and resumes on the
@@ -121,7 +123,7 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 	defer stop()
 
 	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {api.Changes}}
-	if len(f.client.servers) > 1 {
+	if len(f.client.servers) > 1 || f.client.isOverNATS {
 		header.Add("Prefer", api.QuickKeepAlive)
 	}
 	if f.notified {
@@ -146,12 +148,15 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 	// The server before it may be cut off, and would hold up the confirm of a grant that this one brings.
 	f.client.preferredServer.Store(int64(index))
 
-	keepAliveEvery := api.KeepAliveInterval
+	keepAliveEvery, timeout := api.KeepAliveInterval, f.client.streamTimeout
 	if response.Header.Get("Preference-Applied") == api.QuickKeepAlive {
 		keepAliveEvery = api.QuickKeepAliveInterval
+		if f.client.isOverNATS {
+			timeout = quickStreamTimeout
+		}
 	}
 	events := sse.NewReader(response.Body, func() {
-		idleTimer.Reset(f.client.streamTimeout)
+		idleTimer.Reset(timeout)
 		overdue.Reset(keepAliveEvery + keepAliveGrace)
 	})
 	for {

@@ -4,19 +4,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -160,4 +167,35 @@ func TestThousandsFollowOverNATS(t *testing.T) {
 	}
 	waiting.Wait()
 	require.NoError(t, ctx.Err())
+}
+
+// NATS can't tell that the instance with the stream has frozen, so the client goes by its missing comments.
+func TestFollowLeavesAFrozenInstance(t *testing.T) {
+	_, url := natsenv.Server(t)
+	conn, err := nats.Connect(url)
+	require.NoError(t, err)
+	defer conn.Close()
+	srv := newStoppedServer(t)
+	srv.adjust = func(c *config.Effective) { c.NATS = config.NATS{URL: url, MaxBytes: 16 << 20, Replicas: 1} }
+	srv.start()
+	srv.stop()
+
+	var opened atomic.Int32
+	_, err = conn.Subscribe("journald.>", func(m *nats.Msg) {
+		if m.Subject == "journald.api" && slices.Contains(m.Header["Prefer"], api.QuickKeepAlive) {
+			header := nats.Header{natsapi.StatusHeader: {"200"}, natsapi.NextHeader: {"journald.body.x.1"}, "Preference-Applied": {api.QuickKeepAlive}}
+			assert.NoError(t, m.RespondMsg(&nats.Msg{Header: header, Data: []byte(": still here\n\n")}))
+			opened.Add(1)
+		}
+	})
+	require.NoError(t, errors.Join(err, conn.Flush()))
+
+	ctx, cancel := context.WithCancel(t.Context())
+	var follower sync.WaitGroup
+	defer follower.Wait()
+	defer cancel()
+	c := protocol{scheme: "nats://"}.open(t, natsenv.Address(url))
+	client.SetStreamTimeout(c, time.Hour)
+	follower.Go(func() { _ = c.Follow(ctx, "jm-1", func(client.Standing) error { return nil }) })
+	wait.Until(t, "it has opened a second stream", func() bool { return opened.Load() >= 2 })
 }

@@ -119,7 +119,7 @@ func (b *body) fetch(m *nats.Msg) (nats.Header, error) {
 	return reply.Header, nil
 }
 
-// requestAnyInstance repeats an overdue request at growing intervals, and returns the first reply. NATS gives each
+// requestAnyInstance repeats an overdue request, at first each second, and returns the first reply. NATS gives each
 // request to one instance, and needs minutes to notice that one is frozen or has lost its host. A repeat is as safe
 // as a request to a second server over HTTP. The earlier ones go on, since all instances may only be slow.
 func (b *body) requestAnyInstance(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
@@ -128,7 +128,7 @@ func (b *body) requestAnyInstance(ctx context.Context, m *nats.Msg) (*nats.Msg, 
 		err   error
 	}
 	first := make(chan outcome, 1)
-	for wait := hung.OverdueAfter; ; wait *= 2 {
+	for sent := 0; ; sent++ {
 		go func() { // ends with ctx
 			reply, err := b.conn.RequestMsgWithContext(ctx, m)
 			select {
@@ -139,7 +139,7 @@ func (b *body) requestAnyInstance(ctx context.Context, m *nats.Msg) (*nats.Msg, 
 		select {
 		case o := <-first:
 			return o.reply, o.err
-		case <-time.After(wait):
+		case <-time.After(hung.OverdueAfter << max(sent-3, 0)):
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -58,6 +59,9 @@ func (g *Gateway) serveAPI(ctx context.Context, r *request) *api.Problem {
 	}
 	for name, values := range r.Header {
 		httpRequest.Header[http.CanonicalHeaderKey(name)] = values
+	}
+	if prefer := httpRequest.Header["Prefer"]; slices.Contains(prefer, api.QuickKeepAlive) && !g.opts.HasPeers() { // the client can't know
+		httpRequest.Header["Prefer"] = slices.DeleteFunc(prefer, func(p string) bool { return p == api.QuickKeepAlive })
 	}
 
 	w := &response{
