@@ -143,9 +143,7 @@ func (s *sender) post(ctx context.Context, message []notification) (isAccepted b
 		}
 		s.opts.Logger.WarnContext(ctx, "a notification was not delivered", "receiver", s.endpoint.Name, "error", err, "retryIn", wait+longer)
 		s.own, s.ownNews = nil, nil // a receiver that is down holds no view
-		if err := s.save(ctx); err != nil {
-			return false, err
-		}
+		s.save(ctx)
 		sleep.For(ctx, longer)
 	}
 	return false, context.Cause(ctx)

@@ -23,6 +23,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -70,7 +71,7 @@ type Options struct {
 	JetStream jetstream.JetStream
 	Replicas  int
 
-	// Since is the record after which a receiver without a position begins.
+	// Since is the record after which a receiver without a position begins. It also gets the alerts that are open.
 	Since uint64
 }
 
@@ -78,6 +79,7 @@ type Options struct {
 type Notifier struct {
 	opts      Options
 	positions *positions
+	keepers   atomic.Pointer[map[string]*keeper] // by receiver, while this instance sends
 }
 
 // New returns a notifier. [Notifier.Run] starts it.
@@ -94,8 +96,30 @@ const (
 
 // Run works until ctx ends. It logs errors, and tries again.
 func (n *Notifier) Run(ctx context.Context) error {
+	var creating sync.WaitGroup
+	defer creating.Wait()
+	creating.Go(func() { n.createPositions(ctx) })
 	repeat(ctx, n.opts.Logger, n.sendWhileActive)
 	return nil
+}
+
+func (n *Notifier) firstPosition() position {
+	return position{Delivered: n.opts.Since, OwesAlerts: true}
+}
+
+// createPositions is for a standby. What happens from its start until its takeover is
+// thus delivered, even if the active instance lacks the receiver, and another one takes over first.
+func (n *Notifier) createPositions(ctx context.Context) {
+	for _, receiver := range n.endpoints() {
+		for !n.opts.Active() {
+			err := n.positions.create(ctx, receiver.Name, n.firstPosition())
+			if err == nil || ctx.Err() != nil {
+				break
+			}
+			n.opts.Logger.WarnContext(ctx, "a receiver has no position yet", "receiver", receiver.Name, "error", err, "retryIn", restartDelay)
+			sleep.For(ctx, restartDelay)
+		}
+	}
 }
 
 func repeat(ctx context.Context, logger *slog.Logger, work func(context.Context) error) {
@@ -109,13 +133,6 @@ func repeat(ctx context.Context, logger *slog.Logger, work func(context.Context)
 
 // sendWhileActive waits until this instance is the active one, and sends until it no longer is.
 func (n *Notifier) sendWhileActive(ctx context.Context) error {
-	// A standby creates the position too. What happens from its start until its
-	// takeover is thus delivered, even if the active instance lacks the receiver.
-	for _, receiver := range n.endpoints() {
-		if err := n.positions.create(ctx, receiver.Name, position{Delivered: n.opts.Since}); err != nil {
-			return err
-		}
-	}
 	for !n.opts.Active() {
 		if !sleep.For(ctx, activeInterval) {
 			return nil
@@ -153,12 +170,20 @@ func (n *Notifier) send(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("find the end of the journal: %w", err)
 	}
-	start, err := n.commonStart(ctx, end)
-	if err != nil {
-		return err
+	endpoints, keepers := n.endpoints(), map[string]*keeper{}
+	var all []position
+	for _, e := range endpoints {
+		p, err := n.positions.load(ctx, e.Name, n.firstPosition())
+		if err != nil {
+			return err
+		}
+		if p.Delivered > end { // the journal alone was restored from a backup
+			p.Delivered, p.OwesAlerts = end, true
+		}
+		p.Sending = min(p.Sending, end)
+		all, keepers[e.Name] = append(all, p), newKeeper(p)
 	}
-	endpoints := n.endpoints()
-	f, err := openFeed(ctx, &n.opts, start, func(news *notification) bool {
+	f, err := openFeed(ctx, &n.opts, commonStart(all, end), func(news *notification) bool {
 		return slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.wants(news) })
 	})
 	if err != nil {
@@ -170,10 +195,16 @@ func (n *Notifier) send(ctx context.Context) error {
 	defer senders.Wait()
 	defer cancel()
 	shared := newBacklog(f)
+	n.keepers.Store(&keepers)
+	defer n.keepers.Store(nil)
 	for _, e := range endpoints {
+		logger, k := n.opts.Logger.With("receiver", e.Name), keepers[e.Name]
 		senders.Go(func() {
-			repeat(ctx, n.opts.Logger.With("receiver", e.Name), func(ctx context.Context) error {
-				return (&sender{Notifier: n, endpoint: e, backlog: shared}).run(ctx)
+			k.store(ctx, logger, func(ctx context.Context, p position) error { return n.positions.save(ctx, e.Name, p) })
+		})
+		senders.Go(func() {
+			repeat(ctx, logger, func(ctx context.Context) error {
+				return (&sender{Notifier: n, endpoint: e, backlog: shared, keeper: k, position: k.position()}).run(ctx)
 			})
 		})
 	}
@@ -182,31 +213,30 @@ func (n *Notifier) send(ctx context.Context) error {
 
 // commonStart returns the oldest position of the receivers that were working when the last
 // one was saved. The others catch up by themselves, so that they delay nobody.
-func (n *Notifier) commonStart(ctx context.Context, end uint64) (uint64, error) {
-	var all []position
-	for _, e := range n.endpoints() {
-		p, err := n.positions.load(ctx, e.Name)
-		if err != nil {
-			return 0, err
-		}
-		all = append(all, p)
-	}
+func commonStart(all []position, end uint64) uint64 {
 	newest := slices.MaxFunc(all, func(a, b position) int { return a.SavedAt.Compare(b.SavedAt) })
 	for _, p := range all {
 		if p.Fault == "" && newest.SavedAt.Sub(p.SavedAt) < 3*refreshInterval {
 			end = min(end, p.Delivered)
 		}
 	}
-	return end, nil
+	return end
 }
 
-// Receivers returns the state of each receiver, as the active instance has stored it.
+func (n *Notifier) positionOf(ctx context.Context, receiver string) (position, error) {
+	if keepers := n.keepers.Load(); keepers != nil {
+		return (*keepers)[receiver].position(), nil
+	}
+	return n.positions.load(ctx, receiver, position{})
+}
+
+// Receivers returns the state of each receiver. A standby knows it as the active instance has stored it.
 func (n *Notifier) Receivers(ctx context.Context) []api.Receiver {
 	var states []api.Receiver
 	for i := range n.opts.Settings.Receivers {
 		receiver := &n.opts.Settings.Receivers[i]
 		state := api.Receiver{Name: receiver.Name, Kind: receiver.Kind, State: api.Unknown}
-		p, err := n.positions.load(ctx, receiver.Name)
+		p, err := n.positionOf(ctx, receiver.Name)
 		state.Skipped = p.recentlySkipped()
 		switch {
 		case err != nil: // the status of the streams tells why

@@ -24,6 +24,10 @@ type position struct {
 	// recognize it by its id.
 	Sending uint64 `json:"sending,omitzero"`
 
+	// OwesAlerts is set until the receiver has got the alerts that were open at Delivered. It may have missed
+	// them, since a restore keeps no positions.
+	OwesAlerts bool `json:"owesAlerts,omitzero"`
+
 	Fault        string    `json:"fault,omitzero"` // of the last attempt
 	FailingSince time.Time `json:"failingSince,omitzero"`
 	SavedAt      time.Time `json:"savedAt,omitzero"`
@@ -50,21 +54,21 @@ type positions struct {
 
 const storeTimeout = 10 * time.Second
 
-func (p *positions) use(ctx context.Context, action string, do func(context.Context, jetstream.KeyValue) error) error {
+// write makes one attempt, since a repetition would only queue behind it on a slow disk.
+func (p *positions) write(ctx context.Context, current position, do func(context.Context, jetstream.KeyValue, []byte) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	err := natsconn.Retry(ctx, func(ctx context.Context) error { // a cluster drops requests while it elects
-		bucket, err := p.open(ctx)
-		if err == nil {
-			err = do(ctx, bucket)
-		}
-		if err != nil {
-			p.bucket.Store(nil) // it may have been deleted
-		}
-		return err
-	})
+	text, err := json.Marshal(current)
 	if err != nil {
-		return fmt.Errorf("%s the position in the bucket %s: %w", action, natsnames.Notifications, err)
+		return err
+	}
+	bucket, err := p.open(ctx)
+	if err == nil {
+		err = do(ctx, bucket, text)
+	}
+	if err != nil {
+		p.bucket.Store(nil) // it may have been deleted
+		return fmt.Errorf("save the position in the bucket %s: %w", natsnames.Notifications, err)
 	}
 	return nil
 }
@@ -86,11 +90,7 @@ func (p *positions) open(ctx context.Context) (jetstream.KeyValue, error) {
 
 // create stores a position unless the receiver has one.
 func (p *positions) create(ctx context.Context, receiver string, first position) error {
-	return p.use(ctx, "create", func(ctx context.Context, bucket jetstream.KeyValue) error {
-		text, err := json.Marshal(first)
-		if err != nil {
-			return err
-		}
+	return p.write(ctx, first, func(ctx context.Context, bucket jetstream.KeyValue, text []byte) error {
 		if _, err := bucket.Create(ctx, receiver, text); !errors.Is(err, jetstream.ErrKeyExists) {
 			return err
 		}
@@ -98,24 +98,34 @@ func (p *positions) create(ctx context.Context, receiver string, first position)
 	})
 }
 
-func (p *positions) load(ctx context.Context, receiver string) (stored position, err error) {
-	err = p.use(ctx, "read", func(ctx context.Context, bucket jetstream.KeyValue) error {
+func (p *positions) save(ctx context.Context, receiver string, current position) error {
+	return p.write(ctx, current, func(ctx context.Context, bucket jetstream.KeyValue, text []byte) error {
+		_, err := bucket.Put(ctx, receiver, text)
+		return err
+	})
+}
+
+// load returns the stored position, or first if there is none. It writes nothing.
+func (p *positions) load(ctx context.Context, receiver string, first position) (position, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	var stored position
+	err := natsconn.Retry(ctx, func(ctx context.Context) error { // a cluster drops requests while it elects
+		bucket, err := p.js.KeyValue(ctx, natsnames.Notifications)
+		if err != nil {
+			return err
+		}
 		entry, err := bucket.Get(ctx, receiver)
 		if err != nil {
 			return err
 		}
 		return json.Unmarshal(entry.Value(), &stored)
 	})
-	return stored, err
-}
-
-func (p *positions) save(ctx context.Context, receiver string, current position) error {
-	current.SavedAt = time.Now().UTC()
-	return p.use(ctx, "save", func(ctx context.Context, bucket jetstream.KeyValue) error {
-		text, err := json.Marshal(current)
-		if err == nil {
-			_, err = bucket.Put(ctx, receiver, text)
-		}
-		return err
-	})
+	switch {
+	case errors.Is(err, jetstream.ErrBucketNotFound), errors.Is(err, jetstream.ErrKeyNotFound):
+		return first, nil
+	case err != nil:
+		return position{}, fmt.Errorf("read the position in the bucket %s: %w", natsnames.Notifications, err)
+	}
+	return stored, nil
 }

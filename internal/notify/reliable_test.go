@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
@@ -194,5 +195,54 @@ func TestAlertmanagerGetsNoMutedAlert(t *testing.T) {
 		require.False(t, requests[0].at.Before(mute.Data.(*journal.Mute).Until))
 		require.Contains(t, string(requests[0].body), `"alertname":"NoLeader"`)
 		require.Contains(t, string(requests[1].body), `"alertname":"NoLeader"`)
+	})
+}
+
+// A restore keeps no positions, so its receivers are like new ones.
+func TestNewReceiverGetsTheOpenAlertsOnce(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		c := settings(t)
+		c.Defaults.Policy.ConfirmWithin = policy.Duration(time.Second)
+		i := start(t, c)
+		mute := &journal.Mute{Order: journal.Order{Actor: "ada", Reason: "work"}, Until: time.Now().Add(time.Hour)}
+		i.publish(event("muted", "", mute), event("muted", "web", grant("m")), event("pay", "web", grant("p")))
+		i.awaitText("/v1/groups/pay", "GrantedUnconfirmed")
+		i.awaitText("/v1/groups/muted", "GrantedUnconfirmed")
+		require.NoError(t, i.Close())
+
+		r := newReceiver(t, "pager", config.Webhook)
+		c.Notifications.Receivers = append(c.Notifications.Receivers, r.Receiver)
+		i = start(t, c)
+		i.awaitStates(api.Delivering)
+		i.elect("shop", "a")
+		r.accepted(2)
+		require.NoError(t, i.Close())
+		start(t, c).elect("shop", "b")
+		var got []string
+		for _, n := range r.accepted(3) {
+			got = append(got, n.Group+" "+n.Alert)
+		}
+		require.Equal(t, []string{"pay GrantedUnconfirmed", "shop ", "shop "}, got)
+	})
+}
+
+func TestNotificationNeedsNoStoredPosition(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newReceiver(t, "pager", config.Webhook)
+		i := start(t, settings(t, r))
+		i.elect("shop", "a")
+		r.accepted(1)
+		bucket, err := i.Log.JetStream().Stream(t.Context(), "KV_"+natsnames.Notifications)
+		require.NoError(t, err)
+		refusing := bucket.CachedInfo().Config
+		refusing.MaxMsgSize = 1
+		_, err = i.Log.JetStream().UpdateStream(t.Context(), refusing)
+		require.NoError(t, err)
+
+		i.elect("shop", "b")
+		require.Equal(t, []string{"a", "b"}, leaders(r.accepted(2)))
+		r.answerWith(http.StatusServiceUnavailable)
+		i.elect("shop", "c")
+		i.awaitStates(api.Failing)
 	})
 }

@@ -27,6 +27,7 @@ type sender struct {
 	*Notifier
 	endpoint endpoint
 	backlog  *backlog
+	keeper   *keeper
 	position position
 	startEnd uint64 // the newest record at the start
 
@@ -42,25 +43,16 @@ type sender struct {
 	rejected rejected
 }
 
-// run sends until ctx ends, or the journal or the bucket fails.
+// run sends until ctx ends, or the journal fails.
 func (s *sender) run(ctx context.Context) (err error) {
-	// The bucket may have been deleted.
-	if err := s.positions.create(ctx, s.endpoint.Name, position{Delivered: s.opts.Since}); err != nil {
-		return err
-	}
-	p := &s.position
-	if *p, err = s.positions.load(ctx, s.endpoint.Name); err != nil {
-		return err
-	}
 	if s.startEnd, err = s.opts.Log.Last(ctx); err != nil {
 		return fmt.Errorf("find the end of the journal: %w", err)
 	}
-	// The journal is shorter than the position if it alone was restored from a backup.
-	p.Delivered, p.Sending = min(p.Delivered, s.startEnd), min(p.Sending, s.startEnd)
-	s.cursor = p.Delivered
-	for err = s.save(ctx); err == nil; {
+	s.cursor = s.position.Delivered
+	for s.save(ctx); err == nil; {
 		if err = s.step(ctx); errors.Is(err, errRepaired) {
-			err = s.advance(ctx)
+			err = nil
+			s.advance(ctx)
 		}
 	}
 	return err
@@ -156,11 +148,14 @@ func (s *sender) act(ctx context.Context) error {
 	if s.endpoint.Kind != config.Alertmanager {
 		return nil
 	}
+	// An Alertmanager forgets its alerts at a restart, and resolves those that are not repeated.
+	return s.sendActiveAlerts(ctx, s.cursor)
+}
 
-	// An Alertmanager forgets its alerts at a restart, and resolves those that
-	// are not repeated.
-	active, err := s.backlog.activeAlerts(ctx, s.endpoint, s.cursor)
-	if err != nil || len(active) == 0 {
+// sendActiveAlerts sends those that were raised or unmuted up to a record.
+func (s *sender) sendActiveAlerts(ctx context.Context, upTo uint64) error {
+	active, err := s.backlog.activeAlerts(ctx, s.endpoint, upTo)
+	if err != nil {
 		return err
 	}
 	for part := range slices.Chunk(active, maxPending) {
@@ -172,40 +167,47 @@ func (s *sender) act(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.advance(ctx)
+	s.position.OwesAlerts = false
+	if len(active) > 0 && len(s.pending) == 0 {
+		s.advance(ctx)
+	}
+	return nil
 }
 
 // flush delivers the pending notifications, if any, and moves the position.
 func (s *sender) flush(ctx context.Context) error {
+	if s.position.OwesAlerts && s.endpoint.Kind != config.Alertmanager { // which gets them with each refresh
+		if err := s.sendActiveAlerts(ctx, s.position.Delivered); err != nil {
+			return err
+		}
+	}
 	if err := s.retryRejected(ctx); err != nil {
 		return err
 	}
 	if len(s.pending) > 0 {
 		s.position.Sending = s.cursor
-		if err := s.save(ctx); err != nil {
-			return err
-		}
+		s.save(ctx)
 		if err := s.deliver(ctx, s.pending, s.noteAnswer); err != nil {
 			return err
 		}
 		s.pending = nil
 	}
-	return s.advance(ctx)
+	s.advance(ctx)
+	return nil
 }
 
-func (s *sender) advance(ctx context.Context) error {
+func (s *sender) advance(ctx context.Context) {
 	p := &s.position
 	if s.rejected.count > 0 {
 		p.Delivered, p.Sending = s.rejected.first.Sequence-1, 0
-		return s.save(ctx)
+		s.save(ctx)
+		return
 	}
 	if p.Fault != "" {
 		s.opts.Logger.InfoContext(ctx, "a receiver accepts its notifications again", "receiver", s.endpoint.Name)
 	}
 	*p = position{Delivered: s.cursor, Skipped: p.Skipped, SkippedAt: p.SkippedAt}
-	return s.save(ctx)
+	s.save(ctx)
 }
 
-func (s *sender) save(ctx context.Context) error {
-	return s.positions.save(ctx, s.endpoint.Name, s.position)
-}
+func (s *sender) save(ctx context.Context) { s.keeper.save(ctx, s.position) }
