@@ -2,6 +2,8 @@ package projector
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
@@ -18,6 +20,9 @@ const (
 	// activityTimeout is short, since a takeover or a shutdown waits for it.
 	activityTimeout = 100 * time.Millisecond
 
+	// After a takeover the time is stored each second, so that instances which run only briefly add up their counts.
+	storeOftenFor = 15 * time.Second
+
 	// minOutage is the longest time between two active instances that is only a handover.
 	minOutage = time.Second
 )
@@ -25,8 +30,16 @@ const (
 // shareActivity keeps the time fresh. A standby loads it in advance, since the bucket may
 // have no leader at a failover.
 func (p *Projector) shareActivity(ctx context.Context) {
-	for sleep.For(ctx, observer.SaveInterval) {
-		p.syncActivity(ctx, p.Status().Active, observer.SaveInterval)
+	syncedAt, passiveAt := time.Now(), time.Now()
+	for sleep.For(ctx, time.Second) {
+		isActive := p.Status().Active
+		if !isActive {
+			passiveAt = time.Now()
+		}
+		if time.Since(syncedAt) >= observer.SaveInterval || (isActive && time.Since(passiveAt) < storeOftenFor) {
+			syncedAt = time.Now()
+			p.syncActivity(ctx, isActive, observer.SaveInterval)
+		}
 	}
 }
 
@@ -40,7 +53,11 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 	store, position := observer.NewRecorder(activityPosition, nil, p.cfg.Positions), observer.Position{At: time.Now().UTC()}
 	var err error
 	if isActive {
-		p.Read(func(*view.View) { p.collectSigns(&position) })
+		p.Read(func(*view.View) {
+			p.collectSigns(&position)
+			position.Breaks = p.core.breaks
+			position.Unheard = slices.AppendSeq(p.core.leases.unheardProcesses(), maps.Values(p.core.leases.inherited))
+		})
 		err = store.SavePosition(ctx, position)
 	} else {
 		position, err = store.Position(ctx)
@@ -53,6 +70,11 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 		if p.lastActive = position.At; !isActive {
 			p.core.lapses.saved = savedSigns{position.AllHeard, position.Overdue}
 		}
+		if !isActive && !p.core.Active() {
+			p.core.breaks = position.Breaks
+			clear(p.core.leases.inherited)
+			p.core.leases.inherit(position.Unheard)
+		}
 	})
 }
 
@@ -61,7 +83,13 @@ func (p *Projector) outageStart(ctx context.Context) time.Time {
 	if p.Status().Epoch == 0 {
 		return time.Time{}
 	}
-	p.syncActivity(ctx, false, activityTimeout)
+	timeout := activityTimeout
+	p.Read(func(*view.View) {
+		if p.lastActive.IsZero() {
+			timeout = time.Second // it has nothing to go by otherwise
+		}
+	})
+	p.syncActivity(ctx, false, timeout)
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	if p.lastActive.IsZero() || time.Since(p.lastActive) <= minOutage {

@@ -1,6 +1,7 @@
 package projector
 
 import (
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/view"
@@ -16,7 +17,10 @@ func (c *Core) clockSteppedBack(step *view.ClockStep) {
 		return step.To.Add(min(at.Sub(step.From), 0))
 	}
 	live := &c.leases.liveness
-	c.resumedAt, live.Since = moved(c.resumedAt), moved(live.Since)
+	live.Since, c.breaks = moved(live.Since), slices.Clone(c.breaks)
+	for i := range c.breaks {
+		c.breaks[i].Since, c.breaks[i].Until = moved(c.breaks[i].Since), moved(c.breaks[i].Until)
+	}
 	for _, times := range []map[view.Holder]time.Time{live.Stale, live.Lapsed} {
 		for holder, at := range times {
 			times[holder] = moved(at)

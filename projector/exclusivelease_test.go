@@ -11,15 +11,15 @@ import (
 
 // In these tests a term must outlast its holder's lease (invariant ExclusiveLease).
 
-// A stall starts the leases again, and the answer to a tombstone arrives before the next check has dated that.
+// The answer to a tombstone arrives before the first check after a stall.
 func TestTombstoneAnsweredAfterStallKeepsTheLease(t *testing.T) {
 	h, core := startWithOverdueRelease(t)
 	require.Len(t, core.expiries, 1)
 
-	core.leases.resumeAfter(leaseDuration)
+	core.leases.skipStall(core.leases.updatedAt, leaseDuration)
 	core.Expired(core.expiries[0], true)
 	h.run()
-	h.advance(leaseDuration - 1)
+	h.advance(leaseDuration - 2*time.Second - 1) // since its last renewal
 	h.renew("k2")
 	require.Equal(t, "k1", h.term(core).Candidate, "it may still work")
 	h.advance(1)

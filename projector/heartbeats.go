@@ -1,12 +1,14 @@
 package projector
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Heartbeats is the store in which candidates prove that they are alive.
@@ -93,8 +95,13 @@ func (p *Projector) applyHeartbeats(ctx context.Context, u heartbeatUpdate) bool
 	if u.watchStarted {
 		p.core.HeartbeatWatchStarted()
 		p.listensSince = time.Now()
+		if now := p.now(); p.core.Active() {
+			p.core.noteBreak(view.Break{Since: now.Add(-time.Since(cmp.Or(p.watchLostAt, p.listensSince))), Until: now})
+		}
+		p.watchLostAt = time.Time{}
 	}
 	if u.watchLost {
+		p.watchLostAt = cmp.Or(p.watchLostAt, time.Now())
 		p.core.HeartbeatWatchLost()
 	}
 

@@ -38,7 +38,7 @@ func (l *leaseTracker) checkExpiry(
 		return
 	}
 
-	end := lease.renewedAt + l.duration(g, lease)
+	end := lease.unrenewed.from + l.duration(g, lease)
 	lease.expired = end <= at
 	if !lease.expired {
 		lease.scheduleCheckBy(end)
@@ -48,6 +48,8 @@ func (l *leaseTracker) checkExpiry(
 	// Find the end of the lease by the log's clock. It may lie in the future.
 	lapsesAt := now
 	switch {
+	case lease.expired && lease.inherited != nil:
+		lapsesAt = now.Add(end - at)
 	case lease.expired:
 	case overdue:
 		lapsesAt = now.Add(end - at)
@@ -58,7 +60,10 @@ func (l *leaseTracker) checkExpiry(
 	lapsed := lease.expired || overdue || l.hasLostHeartbeatKey(lease)
 	l.setLivenessTime(l.liveness.Lapsed, lease, lapsed, lapsesAt)
 
-	if lease.expired || overdue {
+	switch certain := lease.renewedAt + l.duration(g, lease); {
+	case lease.expired && certain > at: // by an inherited count, which may have missed a renewal
+		lease.scheduleCheckBy(certain)
+	case lease.expired || overdue:
 		l.requestExpiry(g, lease)
 	}
 }

@@ -63,6 +63,8 @@ func (lease *candidateLease) dateJustNow(at time.Duration) {
 	}
 	date(&lease.renewedAt)
 	date(&lease.lastSeen)
+	date(&lease.unrenewed.from)
+	date(&lease.unheard.from)
 	for i := range lease.fence.cutoffs {
 		date(&lease.fence.cutoffs[i].lastRenewal)
 	}
@@ -71,14 +73,25 @@ func (lease *candidateLease) dateJustNow(at time.Duration) {
 // lastLease tells for how long the holder may lead.
 type lastLease struct {
 	renewedAt        time.Duration
-	duration         time.Duration // as in that renewal, since the policy may have changed
-	expired          bool          // by the last check
-	ownsHeartbeatKey bool          // this watch has seen a heartbeat of the incarnation
+	unrenewed        count             // lets it expire
+	inherited        *inheritedRenewal // until the next one
+	duration         time.Duration     // as in that renewal, since the policy may have changed
+	expired          bool              // by the last check
+	ownsHeartbeatKey bool              // this watch has seen a heartbeat of the incarnation
+}
+
+func (lease *candidateLease) renew(at time.Duration) {
+	lease.renewedAt, lease.unrenewed, lease.inherited = at, count{from: at}, nil
+}
+
+func (lease *candidateLease) see(at time.Duration) {
+	lease.lastSeen, lease.unheard = at, count{from: at}
 }
 
 // signsOfLife tell whether the process runs. They decide alerts and the choice of a successor, but never end a term.
 type signsOfLife struct {
 	lastSeen        time.Duration
+	unheard         count  // makes it silent
 	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
 	// heartbeatAtSequence is the same for a heartbeat that a new watch can't merely have repeated.
 	heartbeatAtSequence uint64
@@ -118,28 +131,16 @@ func (f *leaseFence) covers(epoch uint64) bool {
 func (l *leaseTracker) watchStarted() {
 	l.watchesHeartbeats = true
 	l.trackingRestarted = true
+	l.inherit(l.unheardProcesses())
 	clear(l.heartbeats)
 
 	for key, leases := range l.leases {
 		l.view.Requeue(key.group, key.name) // the rules count a leader's silence on from its last proof
 		for _, lease := range leases {
-			lease.renewedAt, lease.lastSeen, lease.fence = justNow, justNow, leaseFence{}
+			lease.restartCounts()
+			lease.fence = leaseFence{}
 			lease.ownsHeartbeatKey, lease.heardAtSequence, lease.heartbeatAtSequence = false, 0, 0
 			l.checkSoon(lease)
-		}
-	}
-}
-
-// resumeAfter starts the leases again that a stall of this instance may have kept from being renewed.
-// Like a takeover, it can't tell a dead holder from one that has found no journald.
-func (l *leaseTracker) resumeAfter(stall time.Duration) {
-	for key, leases := range l.leases {
-		g := l.view.Group(key.group)
-		for _, lease := range leases {
-			if g != nil && !lease.expired && stall >= l.duration(g, lease)/2 {
-				lease.renewedAt = justNow
-				l.checkSoon(lease)
-			}
 		}
 	}
 }
@@ -165,7 +166,7 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 			if h.Until == 0 && lease.ownsHeartbeatKey && previous.Incarnation != h.Incarnation {
 				l.keyRegained(lease)
 			}
-			l.handleHolderHeartbeat(lease, h, at)
+			l.handleHolderHeartbeat(lease, h, previous, at)
 			if h.Until == 0 && previous.Revision != 0 {
 				l.noteNewHeartbeat(lease)
 			}
@@ -178,7 +179,7 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 
 // handleHolderHeartbeat handles a heartbeat of the incarnation that holds the
 // lease.
-func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat, at time.Duration) {
+func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h, previous Heartbeat, at time.Duration) {
 	if lease.fence.isRefused || !lease.ownsHeartbeatKey || lease.duration != h.Lease {
 		// Check the lease again: a refused tombstone can be retried at this
 		// revision, or the lease's duration may have changed.
@@ -187,10 +188,13 @@ func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h Heartbeat,
 
 	lease.ownsHeartbeatKey, lease.hasSentHeartbeat = true, true
 	lease.duration = h.Lease
-	if h.Until == 0 {
-		l.leaseRenewed(lease, at)
-	} else {
+	switch {
+	case h.Until != 0:
 		l.blockRenewals(lease, renewalCutoff{upToEpoch: h.Until, lastRenewal: at})
+	case lease.inherited == nil || lease.inherited.revision != h.Revision:
+		mayBeOld := previous.Revision == 0 && lease.unheard.wasRestarted // a new watch begins with the stored one
+		l.leaseRenewed(lease, at)
+		lease.unheard.wasRestarted, lease.unrenewed.wasRestarted = mayBeOld, mayBeOld
 	}
 }
 
@@ -221,7 +225,9 @@ func (l *leaseTracker) handleOtherIncarnationHeartbeat(
 // expired or the candidate was silent.
 func (l *leaseTracker) leaseRenewed(lease *candidateLease, at time.Duration) {
 	l.noteHeard(lease)
-	lease.renewedAt, lease.lastSeen, lease.expired = at, at, false
+	lease.renew(at)
+	lease.see(at)
+	lease.expired = false
 
 	_, lapsed := l.liveness.Lapsed[lease.holder]
 	_, stale := l.liveness.Stale[lease.holder]

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/indexheap"
+	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -45,6 +46,8 @@ type leaseTracker struct {
 	// updated while another instance acts.
 	heartbeats map[candidateKey]receivedHeartbeat
 
+	inherited map[view.Holder]observer.Unheard // see inherit
+
 	updatedAt time.Duration // the time of the last update
 
 	// leases has one lease for each incarnation of a candidate. After a restart
@@ -71,7 +74,7 @@ type receivedHeartbeat struct {
 const noDeadline = time.Duration(-1)
 
 func newLeaseTracker(v *view.View) *leaseTracker {
-	return &leaseTracker{view: v, heartbeats: map[candidateKey]receivedHeartbeat{}}
+	return &leaseTracker{view: v, heartbeats: map[candidateKey]receivedHeartbeat{}, inherited: map[view.Holder]observer.Unheard{}}
 }
 
 // reset forgets the state that only an active core needs.
@@ -139,10 +142,9 @@ func (l *leaseTracker) leaseOf(g *view.Group, name, incarnation string) *candida
 
 	lease := &candidateLease{
 		holder:      view.Holder{Group: g.Name, Candidate: name, Incarnation: incarnation},
-		lastLease:   lastLease{renewedAt: justNow},
-		signsOfLife: signsOfLife{lastSeen: justNow},
 		nextCheckAt: noDeadline,
 	}
+	lease.restartCounts()
 	if h, ok := l.heartbeats[key]; ok && h.Incarnation == incarnation {
 		lease.ownsHeartbeatKey, lease.hasSentHeartbeat = true, true
 		lease.duration = h.Lease
@@ -195,7 +197,7 @@ func (l *leaseTracker) recordApplied(r *journal.Record, result view.Result) {
 		// must not prolong the lease of a holder that has crashed.
 		lease := l.holderLease(g, result.Component.Term)
 		if len(g.LedBy(lease.holder.Candidate)) == 1 {
-			lease.renewedAt = justNow
+			lease.renew(justNow)
 		}
 	case *journal.Yield, *journal.Release:
 		l.holderLease(g, result.Component.Term)
@@ -234,9 +236,9 @@ func (l *leaseTracker) candidateSeen(g *view.Group, name, incarnation string) {
 
 	lease := l.leaseOf(g, name, incarnation)
 	l.noteHeard(lease)
-	lease.lastSeen = justNow
+	lease.see(justNow)
 	if l.newestEpoch(lease) == 0 {
-		lease.renewedAt = justNow
+		lease.renew(justNow)
 	}
 	l.checkSoon(lease)
 	if _, ended := l.liveness.Ended[lease.holder]; ended || lease.isMissed {
@@ -286,6 +288,8 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 		l.check(lease, now, at)
 	}
 
+	clear(l.inherited)
+
 	// The loop ends because checking a lease moves its deadline into the future
 	// or removes it.
 	for l.deadlines.Len() > 0 && l.deadlines.First().nextCheckAt <= at {
@@ -303,6 +307,7 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 	lease.dateJustNow(at)
 	lease.nextCheckAt = noDeadline
 	if g := l.view.Group(lease.holder.Group); g != nil && l.mustTrack(g, lease) {
+		l.resumeCounts(g, lease, at)
 		l.checkExpiry(g, lease, now, at)
 		l.endUnrenewableTerms(g, lease, now, at)
 		l.checkSilence(g, lease, now, at)
@@ -344,7 +349,7 @@ func (l *leaseTracker) drop(lease *candidateLease) {
 func (l *leaseTracker) checkSilence(
 	g *view.Group, lease *candidateLease, now time.Time, at time.Duration,
 ) {
-	end := lease.lastSeen + time.Duration(g.Policy.Health.StaleAfter)
+	end := lease.unheard.from + time.Duration(g.Policy.Health.StaleAfter)
 	if end > at {
 		lease.scheduleCheckBy(end)
 	}

@@ -254,23 +254,6 @@ func TestTakeoverRestartsLeases(t *testing.T) {
 	require.Empty(t, first.expiries, "the first instance was replaced")
 }
 
-func TestLongStallRestartsLeases(t *testing.T) {
-	for stall, left := range map[time.Duration]time.Duration{leaseDuration/2 - 1: 1, leaseDuration / 2: leaseDuration} {
-		h, core := startWithLeader(t)
-		h.advance(leaseDuration - 1)
-		core.leases.resumeAfter(stall)
-		h.advance(0)
-		h.advance(left - 1)
-		require.Empty(t, core.expiries, "after a stall of %s", stall)
-		h.advance(1)
-		require.Len(t, core.expiries, 1, "after a stall of %s", stall)
-
-		core.leases.resumeAfter(time.Hour)
-		h.advance(0)
-		require.Contains(t, core.leases.liveness.Lapsed, core.expiries[0].Holder, "this one had expired before the stall")
-	}
-}
-
 // TestHeartbeatsBeforeTakeoverAreKept has an instance watch the heartbeats long
 // before it acts.
 func TestHeartbeatsBeforeTakeoverAreKept(t *testing.T) {

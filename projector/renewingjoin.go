@@ -5,7 +5,7 @@ package projector
 // join is either stored before it or void. So a term that is open after the join
 // is safe for a lease, whatever tombstones were lost.
 func (l *leaseTracker) restartLease(lease *candidateLease) {
-	lease.renewedAt = justNow
+	lease.renew(justNow)
 	lease.fence.cutoffs, lease.fence.requested = nil, nil
 	delete(l.liveness.Ended, lease.holder)
 	l.checkSoon(lease)

@@ -61,7 +61,7 @@ func (l *leaseTracker) noteReport(r *journal.Record, result view.Result) {
 	}
 	if c := result.Component; c != nil && c.Term != nil && c.Term.Candidate == d.Candidate {
 		lease := l.reporterLease(result.Group, c.Term)
-		lease.lastSeen = justNow
+		lease.see(justNow)
 		l.checkSoon(lease)
 	}
 }

@@ -127,5 +127,5 @@ func (d *decider) updateUnknownLeaderAlert() {
 
 // hasStayedUnknown leaves out journald's own downtime, after which the observers must first catch up.
 func (d *decider) hasStayedUnknown(since time.Time) bool {
-	return isAlertActive(d.alerts(), alertNotObserved) || d.hasLasted(maxTime(since, d.liveness.ResumedAt))
+	return isAlertActive(d.alerts(), alertNotObserved) || d.hasListened(since, d.delay, d.delay)
 }

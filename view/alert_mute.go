@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"github.com/leadership-journal/journald/journal"
 )
@@ -19,6 +20,9 @@ func (d *decider) unmuteAlerts() {
 		return
 	}
 	a := &d.alerts()[i]
+	if !d.hasListened(a.Since, 0, time.Duration(d.group.Policy.LeaderlessAfter)) {
+		return // its service may be back, and have yet to be heard
+	}
 	order := newOrderFromJournald("the mute is over, and the alert is still open")
 	d.decidedEvents = []journal.Data{&journal.Unmute{Alert: a.Name, Order: order, Decision: &journal.Decision{}}}
 	d.causeSequences = []uint64{a.MutedBy, a.Sequence}

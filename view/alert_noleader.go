@@ -79,8 +79,7 @@ func (d *decider) raiseNoLeaderAlert(since time.Time) {
 	if d.group.awaitsConfirm(c) { // the confirmation of a late grant is probably on its way
 		v.RecordedAt = maxTime(v.RecordedAt, c.Term.notes().RecordedAt)
 	}
-	complete := maxTime(v.RecordedAt, d.liveness.ResumedAt).Add(lateReportsWithin)
-	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.deadlinePassed(complete)) {
+	if isAlertActive(c.Alerts, alertNoLeader) || (!isManaged && !d.hasListened(v.RecordedAt, lateReportsWithin, lateReportsWithin)) {
 		return
 	}
 
@@ -123,7 +122,7 @@ func (d *decider) lapseSince() time.Time {
 
 // awaitsFirstConfirm reports whether a new holder is about to end a gap that includes an outage of journald.
 func (d *decider) awaitsFirstConfirm(since time.Time) bool {
-	t, resumed := d.component.Term, maxTime(d.liveness.Since, d.liveness.ResumedAt)
+	t, resumed := d.component.Term, d.liveness.listensSince()
 	return t != nil && !t.Confirmed && since.Before(resumed) &&
 		!d.deadlinePassed(minTime(t.Since, resumed.Add(time.Duration(d.group.Policy.LeaderlessAfter))).Add(lateReportsWithin))
 }

@@ -15,7 +15,7 @@ import (
 // isPageDue reports whether the delay of the rule has passed since the last proof of work. journald's own
 // absence does not reset that clock, but everybody gets leaderlessAfter to be heard after its return.
 func (d *decider) isPageDue(lastProof time.Time) bool {
-	return d.hasLasted(lastProof) && d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) &&
+	return !lastProof.IsZero() && d.hasListened(lastProof, d.delay, time.Duration(d.group.Policy.LeaderlessAfter)) &&
 		(d.component == nil || !d.wouldEndAtOnce())
 }
 

@@ -112,7 +112,7 @@ func (d *decider) updateRunFailedAlert() {
 	case j.GaveUp.Sequence != 0:
 		raise(j.GaveUp.Sequence, "no tick has had a run since "+formatTime(j.GaveUp.First)+" ("+j.GaveUp.Report+")")
 	case j.hasDeadline() && d.deadlinePassed(j.Deadline.Due):
-		if d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.LeaderlessAfter))) { // ticks may have waited for journald
+		if grace := time.Duration(d.group.Policy.LeaderlessAfter); d.hasListened(j.Deadline.Due.Add(-grace), grace, grace) { // ticks may wait
 			raise(0, "no run has succeeded since "+formatTime(j.Deadline.Since)+", although one is due within "+j.Deadline.Within.String())
 		}
 	case j.Missed == nil:

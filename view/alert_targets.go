@@ -133,7 +133,7 @@ func (d *decider) describeLockMismatch() (text string, differs bool) {
 func (d *decider) awaitsForgottenLock() bool {
 	g := d.group
 	return g.has(feature.SignsOfLife) && g.Policy.Election != policy.Managed &&
-		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.ResumedAt.Add(driftTimeout))
+		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.Breaks.ResumedAt().Add(driftTimeout))
 }
 
 // updateTargetFailingAlert keeps the alert TargetFailing active while a write

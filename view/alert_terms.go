@@ -80,11 +80,10 @@ func (o Overlap) describe(c *Component) string {
 // mayFindLapse reports whether an observer may be about to show that a holder which was
 // superseded at this time had lost its lock before.
 func (d *decider) mayFindLapse(superseded time.Time) bool {
-	reported := d.liveness.ResumedAt
-	if d.component.observedLock() != nil || len(d.group.Unobserved) > 0 {
-		reported = maxTime(reported, superseded)
+	if d.component.observedLock() == nil && len(d.group.Unobserved) == 0 {
+		superseded = minTime(superseded, d.now).Add(-lateReportsWithin) // only a report that a break has held up can show that
 	}
-	return d.group.has(feature.Downtime) && !d.deadlinePassed(reported.Add(lateReportsWithin))
+	return d.group.has(feature.Downtime) && !d.hasListened(superseded, lateReportsWithin, lateReportsWithin)
 }
 
 // updateLockAbandonedAlert keeps the alert LockAbandoned active until somebody

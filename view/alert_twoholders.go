@@ -79,7 +79,7 @@ func (d *decider) secondHolder() string {
 	}
 	until := h.Twin.Until
 	if isAlertActive(c.Alerts, alertTwoHolders) { // nobody could repeat the finding while journald was away
-		until = maxTime(until, d.liveness.ResumedAt.Add(d.group.twinLifetime()))
+		until = maxTime(until, d.liveness.Breaks.ResumedAt().Add(d.group.twinLifetime()))
 	}
 	if h.Twin.Epoch == t.Epoch && !d.deadlinePassed(until) {
 		return t.Candidate

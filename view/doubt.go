@@ -52,7 +52,7 @@ func (d *decider) resumes(holder, standby *Candidate) bool {
 	if holder.isFailing() != standby.isFailing() {
 		return standby.isFailing()
 	}
-	back := maxTime(d.liveness.Since, d.liveness.ResumedAt)
+	back := d.liveness.listensSince()
 	return d.now.Sub(back) < time.Duration(d.group.Policy.Lease.Duration) && d.hasLedBefore(holder, back)
 }
 

@@ -17,6 +17,14 @@ func (v *View) DryRunAsIfLarge(e *journal.Event, now time.Time, live Liveness) (
 	return v.DryRun(e, now, live)
 }
 
+// CopyVoidCounts copies the one thing that decisions go by and that a snapshot lacks.
+func (v *View) CopyVoidCounts(from *View) *View {
+	for name, g := range from.groups {
+		v.groups[name].queue.voidInARow = g.queue.voidInARow
+	}
+	return v
+}
+
 // CheckDerived returns an error if a derived field does not match the state.
 func (v *View) CheckDerived() error {
 	for _, g := range v.groups {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/view"
 )
 
 // runFailed returns the reason of that alert, or "".
@@ -72,7 +74,7 @@ func TestDeadlineWaitsForTicksAfterAnOutage(t *testing.T) {
 		backFor time.Duration
 		pages   bool
 	}{{29 * time.Second, false}, {30 * time.Second, true}, {0, true}} {
-		s.Live.ResumedAt = s.Now.Add(-c.backFor)
+		s.Live.Breaks = view.Breaks{{Until: s.Now.Add(-c.backFor)}}
 		s.View.RequeueGroup("g")
 		require.NoError(t, s.Play("decide"))
 		require.Equal(t, c.pages, s.runFailed() != "", c.backFor)

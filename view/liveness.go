@@ -72,9 +72,8 @@ type Liveness struct {
 	// LastActive is that of the instance's [journal.Takeover].
 	LastActive time.Time
 
-	// ResumedAt is the time of the instance's takeover, or of the end of its last
-	// stall. Reports from before it may still be on their way.
-	ResumedAt time.Time
+	// Breaks has the takeovers and stalls, also those of the instances before.
+	Breaks Breaks
 
 	// Postponed is [View.Postponed] if the clock may be wrong. It may be nil.
 	Postponed func(deadline time.Time) time.Time

@@ -160,7 +160,7 @@ func (d *decider) endUnwantedElection() {
 	case v.End == journal.EndFinished && c.Term == nil && !v.IsWanted:
 	case v.End == journal.EndReleased && !g.unwantedSince(c).IsZero():
 		reason, due = "the service has stopped in order, and has not returned", maxTime(v.RecordedAt, v.LeftAt).Add(g.goneAfter())
-		due = maxTime(due, d.liveness.ResumedAt.Add(time.Duration(g.Policy.Health.StaleAfter)))
+		due = maxTime(due, d.liveness.Breaks.ResumedAt().Add(time.Duration(g.Policy.Health.StaleAfter)))
 	default:
 		return
 	}

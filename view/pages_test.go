@@ -193,7 +193,7 @@ func TestRestartOfJournaldDoesNotResetASilence(t *testing.T) {
 	s := playScript(t, aReports)
 	died := s.Now
 	require.NoError(t, s.Play("wait 80s; takeover 9"))
-	s.Live.Since, s.Live.ResumedAt, s.Live.Proven = s.Now, s.Now, func(view.Holder) time.Time { return died }
+	s.Live.Since, s.Live.Breaks, s.Live.Proven = s.Now, view.Breaks{{Until: s.Now}}, func(view.Holder) time.Time { return died }
 	require.NoError(t, s.Play("wait 29s"))
 	require.Equal(t, "led", s.state(t))
 	require.NoError(t, s.Play("wait 1s"))

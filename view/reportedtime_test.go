@@ -66,7 +66,7 @@ func TestSlowClockIsNoDelay(t *testing.T) {
 // The successor's grant may wait in a socket or a buffer (rule NoLeader).
 func TestNoLeaderWaitsAfterAStall(t *testing.T) {
 	l := newVacantLock(t)
-	live := view.Liveness{ResumedAt: l.now}
+	live := view.Liveness{Breaks: view.Breaks{{Until: l.now}}}
 	require.Empty(t, l.Decide(l.now.Add(29*time.Second), live, neverBusy))
 	require.Len(t, l.Decide(l.now.Add(30*time.Second), live, neverBusy), 1)
 }
@@ -150,7 +150,7 @@ func TestLockMismatchOutlastsATakeover(t *testing.T) {
 	l.Apply(&journal.Record{Sequence: l.Sequence() + 1, Time: l.now, Event: alert.Events("projector/p", 1, l.now)[0]})
 
 	l.add("projector/q", 0, &journal.Takeover{Instance: "q", Rules: view.Rules})
-	live := view.Liveness{ResumedAt: l.now}
+	live := view.Liveness{Breaks: view.Breaks{{Until: l.now}}}
 	require.Empty(t, l.Decide(l.now.Add(50*time.Second), live, neverBusy))
 	require.IsType(t, &journal.Clear{}, l.Decide(l.now.Add(time.Minute), live, neverBusy)[0].Data[0], "no observer is left")
 }

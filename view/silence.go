@@ -45,7 +45,7 @@ func (d *decider) reportSilentCandidates() {
 // isSilent reports whether a process has shown no sign of life for staleAfter, while journald was listening.
 func (d *decider) isSilent(h Holder) bool {
 	_, isStale := d.liveness.Stale[h]
-	return isStale && d.deadlinePassed(d.liveness.ResumedAt.Add(time.Duration(d.group.Policy.Health.StaleAfter)))
+	return isStale
 }
 
 // wasHeardSince reports whether a process has shown a sign of life after a record, and has not fallen silent again.

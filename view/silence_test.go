@@ -26,17 +26,6 @@ func TestDeathDuringAnOutage(t *testing.T) {
 	}
 }
 
-func TestStallIsNobodysSilence(t *testing.T) {
-	s := playScript(t, "join a; health a pass; grant a S1; confirm; silent a; wait 5m")
-	s.Live.ResumedAt = s.Now
-	require.NoError(t, s.Play("wait 89s"))
-	require.Empty(t, s.decide(t))
-	require.Empty(t, s.web().Alerts)
-	require.NoError(t, s.Play("wait 1s"))
-	require.Equal(t, "stale", s.decide(t))
-	require.True(t, s.web().IsSilent())
-}
-
 func TestSilenceFromBeforeAnUpgrade(t *testing.T) {
 	s := playScript(t, "takeover 6; join a; health a pass; grant a S1; confirm; silent a; wait 90s; decide")
 	require.False(t, s.web().IsSilent())

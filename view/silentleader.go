@@ -176,9 +176,8 @@ func (d *decider) isLeaderSilent() bool {
 	return g.expectsSigns(t, d.liveness) && d.deadlinePassed(g.lastSeenInLock(c).Add(time.Duration(g.Policy.Health.StaleAfter)))
 }
 
-// listensSince returns the time at which the count of all silences has begun anew. A takeover does that,
-// and so does the restart of any member that has served the watch of the heartbeats.
-func (l Liveness) listensSince() time.Time { return maxTime(l.ResumedAt, l.Since) }
+// listensSince returns the end of the last break. While the watch of the heartbeats is lost, that is the present.
+func (l Liveness) listensSince() time.Time { return maxTime(l.Breaks.ResumedAt(), l.Since) }
 
 // signBeforeListening returns the last sign of an external leader that has not been heard since then, or zero.
 func (d *decider) signBeforeListening() time.Time {
@@ -204,8 +203,8 @@ func (d *decider) signBeforeListening() time.Time {
 // hasStayedSilent counts a leader's silence from that sign, once it has had time to be heard.
 func (d *decider) hasStayedSilent() bool {
 	p, sign := &d.group.Policy, d.signBeforeListening()
-	grace := d.liveness.listensSince().Add(time.Duration(max(p.LeaderlessAfter, p.Lease.Duration)))
-	return !sign.IsZero() && d.deadlinePassed(maxTime(sign.Add(time.Duration(p.Health.StaleAfter)), grace))
+	return !sign.IsZero() && d.deadlinePassed(d.liveness.Since.Add(lateReportsWithin)) &&
+		d.hasListened(sign, time.Duration(p.Health.StaleAfter), time.Duration(max(p.LeaderlessAfter, p.Lease.Duration)))
 }
 
 // noteSignsOfLife records what only the heartbeats show: that a leader has lapsed or fallen silent, or is back (rule Facts).

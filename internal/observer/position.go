@@ -29,9 +29,11 @@ type Position struct {
 	// changes after Revision, the leaders after this time are unknown.
 	At time.Time `json:"at"`
 
-	// These two are for journald's own position. All leaders were heard until AllHeard, except those in Overdue.
-	AllHeard time.Time  `json:"allHeard,omitzero"`
-	Overdue  []LastSign `json:"overdue,omitempty"`
+	// These are for journald's own position. All leaders were heard until AllHeard, except those in Overdue.
+	AllHeard time.Time   `json:"allHeard,omitzero"`
+	Overdue  []LastSign  `json:"overdue,omitempty"`
+	Breaks   view.Breaks `json:"breaks,omitempty"`
+	Unheard  []Unheard   `json:"unheard,omitempty"`
 
 	// HasFound is set if the source has ever found an election.
 	HasFound bool `json:"hasFound,omitzero"`
@@ -52,6 +54,17 @@ type LastSign struct {
 	Incarnation string    `json:"incarnation,omitzero"`
 	Epoch       uint64    `json:"epoch"`
 	At          time.Time `json:"at"`
+}
+
+// Unheard is a process that has not been heard since a break of journald.
+type Unheard struct {
+	Holder   view.Holder   `json:"holder"`
+	Sequence uint64        `json:"sequence"` // of the newest record
+	For      time.Duration `json:"for"`      // without further breaks
+
+	// The revision of its heartbeat, if there is one, and the least time since its last renewal.
+	Revision     uint64        `json:"revision,omitzero"`
+	UnrenewedFor time.Duration `json:"unrenewedFor"`
 }
 
 // SaveInterval is how often a source should call [Recorder.SavePosition].

@@ -107,6 +107,7 @@ func (s *Sampler) Report() Report {
 	s.reportStreams(&r)
 	s.reportDecisions(&r, progress.AppendFault)
 	s.reportClock(&r, progress.ClockStep)
+	s.reportStalls(&r, progress.Stalls)
 	s.reportRebuild(&r)
 	s.reportRoom(&r, progress.Store)
 	s.reportReceivers(&r)

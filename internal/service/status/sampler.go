@@ -25,6 +25,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal/natslog"
+	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -96,6 +97,8 @@ type Progress struct {
 
 	Store     int64          `json:"store,omitzero"` // nats.maxStore of an embedded server
 	ClockStep view.ClockStep `json:"-"`              // the last one, or zero
+
+	Stalls projector.Stalls `json:"-"`
 
 	// AppendFault is set while the projector can't store its records; see [AppendFault].
 	AppendFault string `json:"appendFault,omitzero"`

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -64,9 +65,13 @@ func (j *Journal) play(verb, rest string) error {
 		j.Now = j.Now.Add(d)
 		return err
 	case "decide":
+		if stale := j.Live.Stale; j.Now.Sub(j.Live.Since) < time.Duration(policy.Default().Health.StaleAfter) { // as after a takeover
+			j.Live.Stale = nil
+			defer func() { j.Live.Stale = stale }()
+		}
 		return j.decide()
 	case "listen":
-		j.Live.Since, j.Live.ResumedAt = j.Now, j.Now
+		j.Live.Since, j.Live.Breaks = j.Now, j.Live.Breaks.With(view.Break{Since: j.Now, Until: j.Now})
 		return nil
 	case "silent", "overdue", "expired", "alive":
 		j.changeHeartbeat(verb, rest)
