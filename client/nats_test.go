@@ -23,6 +23,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -40,7 +41,14 @@ func TestGatewayRefusesLargeBatch(t *testing.T) {
 
 // onOwnNATS starts journald as the user journald of a separate NATS server, and opens a client as the user service.
 func onOwnNATS(t *testing.T, journald, service *server.Permissions, rules access.Rules) (*testServer, client.Client) {
-	_, url := natsenv.Server(t, func(o *server.Options) {
+	srv, c, _ := onReloadableNATS(t, journald, service, rules)
+	return srv, c
+}
+
+func onReloadableNATS(
+	t *testing.T, journald, service *server.Permissions, rules access.Rules,
+) (_ *testServer, _ client.Client, reload func(func(*server.Options))) {
+	url, reload := natsenv.Reloadable(t, func(o *server.Options) {
 		o.Users = []*server.User{
 			{Username: "journald", Password: "x", Permissions: journald},
 			{Username: "service", Password: "x", Permissions: service},
@@ -53,7 +61,7 @@ func onOwnNATS(t *testing.T, journald, service *server.Permissions, rules access
 	}
 	srv.start()
 	t.Cleanup(srv.stop)
-	return srv, protocol{scheme: "nats://"}.open(t, "service:x@"+natsenv.Address(url))
+	return srv, protocol{scheme: "nats://"}.open(t, "service:x@"+natsenv.Address(url)), reload
 }
 
 func mayPublish(subjects ...string) *server.Permissions {
@@ -198,4 +206,82 @@ func TestFollowLeavesAFrozenInstance(t *testing.T) {
 	client.SetStreamTimeout(c, time.Hour)
 	follower.Go(func() { _ = c.Follow(ctx, "jm-1", func(client.Standing) error { return nil }) })
 	wait.Until(t, "it has opened a second stream", func() bool { return opened.Load() >= 2 })
+}
+
+func mayNotSubscribe(subject string) *server.Permissions {
+	return &server.Permissions{Subscribe: &server.SubjectPermission{Deny: []string{subject}}}
+}
+
+func awaitAppend(t *testing.T, c client.Client) {
+	t.Helper()
+	var err error
+	wait.Until(t, "an event is stored", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err = c.Append(ctx, join("jm-1"))
+		return err == nil
+	}, wait.Last(&err))
+}
+
+func TestGatewayAnswersOnceItMaySubscribe(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, c, reload := onReloadableNATS(t, mayNotSubscribe("journald.>"), nil, nil)
+		reload(func(o *server.Options) { o.Users[0].Permissions = nil })
+		awaitAppend(t, c)
+	})
+}
+
+func TestClientRecoversWhenItsRightsReturn(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		_, c, reload := onReloadableNATS(t, nil, nil, nil)
+		awaitAppend(t, c)
+		revision, err := renew(t.Context(), c, 0)
+		require.NoError(t, err)
+		reload(func(o *server.Options) { o.Users[1].Permissions = mayNotSubscribe("_INBOX.>") })
+		virtual.Advance(3 * time.Second)
+		reload(func(o *server.Options) { o.Users[1].Permissions = nil })
+		awaitAppend(t, c)
+		_, err = renew(t.Context(), c, revision)
+		require.NoError(t, err)
+	})
+}
+
+func TestClientRenewsDirectlyOnceItMay(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		srv, c, reload := onReloadableNATS(t, nil, mayPublish("journald.>", "$JS.API.STREAM.INFO.*"), nil)
+		awaitAppend(t, c)
+		_, err := renew(t.Context(), c, 0)
+		require.Error(t, err)
+		reload(func(o *server.Options) { o.Users[1].Permissions = nil })
+		srv.stop()
+		_, err = renew(t.Context(), c, 0)
+		require.ErrorContains(t, err, "no journald listens")
+		_, err = renew(t.Context(), c, 0)
+		require.NoError(t, err)
+	})
+}
+
+// A reload does not tell clients of a lower max_payload, and the NATS client takes the server's error for final.
+func TestClosedConnectionsAreReplaced(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		srv, c, reload := onReloadableNATS(t, nil, nil, nil)
+		large := join("jm-2")
+		require.NoError(t, large.SetAttribute("padding", strings.Repeat("x", 40<<10)))
+		_, err := c.Append(t.Context(), large)
+		require.NoError(t, err)
+		reload(func(o *server.Options) { o.MaxPayload = 8 << 10 })
+
+		_, err = c.Append(t.Context(), large) // closes the client's
+		require.Error(t, err)
+		awaitAppend(t, c)
+
+		conn, err := natsenv.Connect(srv.Log.ClientURL())
+		require.NoError(t, err)
+		defer conn.Close()
+		request := nats.NewMsg(natsapi.Subject)
+		request.Header.Set(natsapi.RequestHeader, "GET /v1/events")
+		_, err = conn.RequestMsg(request, time.Second) // its answer closes the gateway's
+		require.ErrorIs(t, err, nats.ErrTimeout)
+		awaitAppend(t, c)
+	})
 }

@@ -146,7 +146,7 @@ func (s *Server) checkLog() readinessCheck {
 	size, err := s.service.Size()
 	if err != nil {
 		s.log.Debug("the log can't be reached", "error", err)
-		return readinessCheck{name: "log", detail: "can't be reached"}
+		return readinessCheck{name: "log", detail: "can't be reached" + s.connectionFault()}
 	}
 
 	// The view may have newer records than the last sample of the journal's
@@ -166,6 +166,15 @@ func (s *Server) checkLog() readinessCheck {
 		c.detail += ": nearly full, it refuses events; raise nats.maxBytes and nats.maxStore"
 	}
 	return c
+}
+
+func (s *Server) connectionFault() string {
+	if s.opts.ConnectionFault != nil {
+		if err := s.opts.ConnectionFault(); err != nil {
+			return ": " + err.Error()
+		}
+	}
+	return ""
 }
 
 // checkAppends reports whether the journal can store events. The check is

@@ -126,6 +126,9 @@ type Options struct {
 	// nil. Optional.
 	AppendObstacle func() error
 
+	// ConnectionFault returns a known reason why the journal can't be reached, or nil. It is optional.
+	ConnectionFault func() error
+
 	// AdoptRebuild finishes the rebuild of the stream for a lost instance, and reports
 	// whether there was one. It may be nil.
 	AdoptRebuild func(ctx context.Context, lost string) (bool, error)

@@ -3,7 +3,9 @@
 package main
 
 import (
+	"crypto/tls"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -24,15 +26,16 @@ import (
 // tenant is a NATS server that somebody else runs.
 type tenant struct {
 	*accessTest
-	admin jetstream.JetStream
-	url   string
+	admin  jetstream.JetStream
+	url    string
+	reload func(change func(*natsd.Options))
 }
 
 // newTenant starts a server with a configuration. If that has users, they are admin and journald.
 func newTenant(t *testing.T, config string) *tenant {
 	n := &tenant{accessTest: &accessTest{dir: t.TempDir()}}
 	file := n.write(t, "nats.conf", "max_pending: 64MB\n"+config)
-	_, n.url = natsenv.Server(t, func(o *natsd.Options) {
+	n.url, n.reload = natsenv.Reloadable(t, func(o *natsd.Options) {
 		require.NoError(t, o.ProcessConfigFile(file))
 		o.AuthTimeout = 60
 	})
@@ -114,6 +117,66 @@ func TestTenantWithFewRights(t *testing.T) {
 		virtual.Advance(70 * time.Second)
 		s.awaitCheck(query.CheckOK, "1 of 1")
 		require.NotContains(t, fmt.Sprint(n.streams(t)), "TRIAL")
+	})
+}
+
+const tenantUsers = "authorization {users: [{user: admin, password: p}, {user: journald, password: p}]}"
+
+func TestTenantRecoversWhenItsRightsReturn(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, tenantUsers)
+		s := serve(t, n.flag(t, ""))
+		s.confirmLeader("shop/web", "a", "a:80")
+		n.reload(func(o *natsd.Options) {
+			o.Users[1].Permissions = &natsd.Permissions{Subscribe: &natsd.SubjectPermission{Allow: []string{"journald.>"}}}
+		})
+		virtual.Advance(20 * time.Second)
+		require.Contains(t, s.run("check").out, "Permissions Violation for Subscription")
+
+		n.reload(func(o *natsd.Options) { o.Users[1].Permissions = nil })
+		s.awaitCheck(query.CheckOK, "1 of 1")
+		s.confirmLeader("shop/db", "b", "b:80")
+	})
+}
+
+func TestTenantRecoversFromAClosedConnection(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, tenantUsers)
+		s := serve(t, n.flag(t, ""), "--listen", testenv.FreeAddresses(t, 1)[0])
+		n.reload(func(o *natsd.Options) { o.MaxPayload = 32 << 10 })
+		s.run("publish", "confirm", "shop/web", "candidate=a", "session=s", "address="+strings.Repeat("x", 40_000))
+		wait.Until(t, "a start has failed", func() bool { return strings.Contains(s.log.String(), "events need") }, s.log)
+
+		n.reload(func(o *natsd.Options) { o.MaxPayload = 1 << 20 })
+		wait.For{Every: time.Second}.Until(t, "journald is back", func() bool { return s.run("check").code == query.CheckOK }, s.log)
+		s.confirmLeader("shop/db", "b", "b:80")
+	})
+}
+
+func TestTenantNamesARefusedCertificate(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		trusted := testenv.NewAuthority(t)
+		issuedBy := func(authority *testenv.Authority) func(*natsd.Options) {
+			pair, err := tls.LoadX509KeyPair(authority.Issue("nats", testenv.ForLoopback))
+			require.NoError(t, err)
+			return func(o *natsd.Options) {
+				o.TLSConfig, o.TLSTimeout = &tls.Config{Certificates: []tls.Certificate{pair}}, 60
+			}
+		}
+		var first *natsd.Options
+		srv, url := natsenv.Server(t, issuedBy(trusted), func(o *natsd.Options) { first = o })
+		n := &tenant{accessTest: &accessTest{dir: t.TempDir()}, url: url}
+		s := serve(t, n.flag(t, "  tls: {ca: "+trusted.File+"}"))
+
+		srv.Shutdown()
+		srv.WaitForShutdown()
+		natsenv.Server(t, issuedBy(testenv.NewAuthority(t)), func(o *natsd.Options) { o.Port, o.StoreDir = first.Port, first.StoreDir })
+		virtual.Advance(40 * time.Second)
+		out := s.run("check").out
+		require.Contains(t, out, "x509: certificate signed by unknown authority")
+		require.NotContains(t, out, "servers that are down")
+		require.Len(t, regexp.MustCompile(`connecting to nats failed.*x509`).FindAllString(s.log.String(), -1), 2,
+			"once for the log, and once for the gateway")
 	})
 }
 

@@ -60,6 +60,8 @@ func TestExpiredCredentialsAreReadAgain(t *testing.T) {
 		o := newOperated(t)
 		issueUser(t, o.account, o.opts.Credentials, 5*time.Second)
 		l := open(t, o.opts)
+		// In the second of the expiry the server would end a handshake midway, and the client leave that socket open.
+		issueUser(t, o.account, o.opts.Credentials, -time.Hour)
 		virtual.Advance(8 * time.Second)
 		require.False(t, l.nc.IsConnected())
 

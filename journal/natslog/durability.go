@@ -82,9 +82,11 @@ func (l *Log) openSyncCheck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.system, err = l.connect(ctx, l.opts.URL, opts...); err != nil {
+	system, err := l.connect(ctx, l.opts.URL, opts...)
+	if err != nil {
 		return fmt.Errorf("ask how the servers sync: %w", err)
 	}
+	c.system = system.Conn
 
 	if len(peers) > 1 {
 		if err := l.useSystemAccount(ctx, c.system); err != nil {

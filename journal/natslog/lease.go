@@ -96,7 +96,7 @@ type heldLease struct {
 // NewLease returns the lease for this instance. It expires ttl after the last
 // renewal. 10 s is usual; Acquire refuses less than 500 ms.
 func (l *Log) NewLease(ttl time.Duration) *Lease {
-	attempts := natsconn.NewAttempts(l.nc, natsnames.KV+LeaseBucket)
+	attempts := natsconn.NewAttempts(l.nc.Conn, natsnames.KV+LeaseBucket)
 	return &Lease{js: l.js, attempts: attempts, holder: l.opts.Instance, ttl: ttl, replicas: l.replicas}
 }
 

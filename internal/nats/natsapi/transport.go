@@ -30,6 +30,13 @@ type Transport struct {
 // MayRenewDirectly reports whether the newest response had a [DirectHeader].
 func (t *Transport) MayRenewDirectly() bool { return t.isDirect.Load() }
 
+// On returns a transport like this one for another connection.
+func (t *Transport) On(conn *nats.Conn) *Transport {
+	next := &Transport{Conn: conn}
+	next.isDirect.Store(t.isDirect.Load())
+	return next
+}
+
 // RoundTrip implements [http.RoundTripper]. The whole request must fit in one
 // NATS message, or the error wraps [journal.ErrInvalid]. RoundTrip returns with
 // the first reply, and the rest of the body is fetched as it is read.

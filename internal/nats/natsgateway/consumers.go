@@ -207,7 +207,7 @@ func (g *Gateway) answerFlowControl(r *request) *api.Problem {
 	if name := tokens[len(tokens)-2]; name != consumerName(r.sender, name) {
 		return forbidden("the consumer does not belong to " + r.sender.Name)
 	}
-	if err := g.conn.Publish(r.Subject, nil); err != nil {
+	if err := g.conn.Load().Publish(r.Subject, nil); err != nil {
 		return unavailable(err)
 	}
 	return nil

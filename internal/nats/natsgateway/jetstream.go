@@ -77,7 +77,7 @@ func (g *Gateway) callJetStream(
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	m, err := g.conn.RequestWithContext(ctx, natsconn.InDomain(g.opts.JetStream, subject), body)
+	m, err := g.conn.Load().RequestWithContext(ctx, natsconn.InDomain(g.opts.JetStream, subject), body)
 	if err == nil && result != nil {
 		err = json.Unmarshal(m.Data, result)
 	}

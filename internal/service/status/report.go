@@ -208,6 +208,8 @@ func (s *Sampler) checkCopies(r *Report) api.Concern {
 // is no fault, since that is normal for a moment after each write.
 func (s *Sampler) faultOf(stream *api.Stream) string {
 	switch n := len(stream.Copies); {
+	case s.streams[stream.Name].hasFailedFor(s.opts.Grace) && !s.opts.JetStream.Conn().IsConnected():
+		return "the copies are not known, since this instance has no connection to NATS"
 	case s.streams[stream.Name].hasFailedFor(s.opts.Grace):
 		return "no leader with a majority answers: bring back the servers that are down"
 	case n == 0:

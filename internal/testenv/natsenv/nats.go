@@ -51,6 +51,21 @@ func Server(tb testing.TB, configure ...func(*server.Options)) (*server.Server, 
 	return node, node.ClientURL()
 }
 
+// Reloadable is [Server] with a function that changes the options of the running server, as a reload does.
+func Reloadable(tb testing.TB, configure ...func(*server.Options)) (url string, reload func(change func(*server.Options))) {
+	tb.Helper()
+	var options *server.Options
+	node, url := Server(tb, append(configure, func(o *server.Options) { options = o.Clone() })...)
+	options.DontListen = network.Simulated() != nil
+	return url, func(change func(*server.Options)) {
+		tb.Helper()
+		change(options)
+		if err := node.ReloadOptions(options.Clone()); err != nil {
+			tb.Fatal(err)
+		}
+	}
+}
+
 // Connect is [nats.Connect] for tests in real or virtual time.
 func Connect(url string, options ...nats.Option) (*nats.Conn, error) {
 	return nats.Connect(url, append([]nats.Option{nats.SetCustomDialer(network.Simulated())}, options...)...)

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,8 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/shell"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/node"
 )
 
@@ -36,24 +39,42 @@ func newServe(p *cli.Process) *cobra.Command {
 			"  journald serve --data /var/lib/leader-journald --nats-listen 127.0.0.1:4222",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			sources := p.ConfigSources(c, file)
-			for {
-				effective, err := config.Load(sources)
-				if err != nil {
-					return fmt.Errorf("invalid configuration: %w", err)
-				}
-				if err = runServer(c.Context(), p, sources, effective); !errors.Is(err, node.ErrJoinsCluster) {
-					return p.LogFailure(c.Context(), effective.Log, err)
-				}
-			}
+			return serve(c.Context(), p, p.ConfigSources(c, file))
 		},
 	}
 	cli.AddConfigFlags(c, &file)
 	return c
 }
 
+// reopenWait is the pause before a journald that has lost its connection for good starts again.
+const reopenWait = time.Second
+
+// serve runs a journald, and starts it again within this process if it has joined a
+// cluster, or the NATS client has closed its connection.
+func serve(ctx context.Context, p *cli.Process, sources config.Sources) error {
+	for awaitsNATS := false; ; {
+		effective, err := config.Load(sources)
+		if err != nil {
+			return fmt.Errorf("invalid configuration: %w", err)
+		}
+		hasRun, err := runServer(ctx, p, sources, effective)
+		// What has closed the connection, such as a low max_payload, may also prevent the next start.
+		awaitsNATS = errors.Is(err, natsconn.ErrClosed) || (awaitsNATS && !hasRun && !effective.NATS.Embedded)
+		switch {
+		case errors.Is(err, node.ErrJoinsCluster):
+		case awaitsNATS && ctx.Err() == nil:
+			p.NewLogger(effective.Log, new(slog.LevelVar)).ErrorContext(ctx, "journald starts again", "error", err)
+			if !sleep.For(ctx, reopenWait) {
+				return nil
+			}
+		default:
+			return p.LogFailure(ctx, effective.Log, err)
+		}
+	}
+}
+
 // runServer runs a journald until ctx ends or one of its parts fails.
-func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effective *config.Effective) error {
+func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effective *config.Effective) (hasRun bool, _ error) {
 	c := node.Config{Settings: effective, Sources: sources, Level: new(slog.LevelVar), Reloads: p.Hangups, SealInterval: p.SealInterval}
 	c.Logger = p.NewLogger(effective.Log, c.Level)
 	c.WithoutFile = sources.File == ""
@@ -64,9 +85,9 @@ func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effe
 	}
 	n, err := node.Open(ctx, c)
 	if err != nil {
-		return err
+		return false, err
 	}
-	return n.Wait()
+	return true, n.Wait()
 }
 
 // printWelcome prints the address, and some commands to try. A log in JSON gets
