@@ -58,6 +58,23 @@ func TestOneOfTwoServersFails(t *testing.T) {
 	}
 }
 
+func TestFullJournalAfterAnAttemptWithoutAResult(t *testing.T) {
+	answering := func(status int, code string) string {
+		return startFake(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(status)
+			fmt.Fprintf(w, `{"type":"urn:journald:problem:%s","status":%d}`, code, status)
+		})
+	}
+	full := answering(http.StatusInsufficientStorage, "journal-full")
+	_, err := httpProtocol().open(t, answering(http.StatusGatewayTimeout, "timeout"), full).Append(t.Context(), join("jm-1"))
+	require.ErrorContains(t, err, "may have stored")
+	require.NotErrorIs(t, err, journal.ErrFull)
+
+	_, err = httpProtocol().open(t, testenv.FreeAddresses(t, 1)[0], full).Append(t.Context(), join("jm-1"))
+	require.ErrorIs(t, err, journal.ErrFull)
+}
+
 // Follow drops standings that are older than the last one, and sends that one's
 // sequence when it reconnects.
 func TestFollowDropsOlderStandings(t *testing.T) {

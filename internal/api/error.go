@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/lib/refusal"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -106,15 +107,18 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 		return p
 	}
 
-	switch {
+	switch late, isLate := errors.AsType[*refusal.LateError](err); {
+	case isLate && errors.Is(late.Cause, journal.ErrFull):
+		return Unavailable(late.Extent() + ": " + fullDetail(late.Cause))
+	case isLate:
+		return Unavailable(late.Error())
 	case errors.Is(err, journal.ErrIDReused):
 		_, cause, _ := strings.Cut(err.Error(), journal.ErrIDReused.Error())
 		return NewError(http.StatusConflict, "id-reused", "nothing was stored"+cause)
 	case errors.Is(err, journal.ErrInvalid):
 		return InvalidEvents(At(NoIndex, err))
 	case errors.Is(err, journal.ErrFull):
-		return NewError(http.StatusInsufficientStorage, "journal-full",
-			"the journal is full; raise nats.maxBytes and nats.maxStore")
+		return NewError(http.StatusInsufficientStorage, "journal-full", fullDetail(err))
 	case errors.Is(err, journal.ErrHole):
 		logger.ErrorContext(ctx, "the journal has a hole", "error", err)
 		return NewError(http.StatusInternalServerError, "journal-hole", err.Error())
@@ -135,6 +139,16 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 
 	logger.ErrorContext(ctx, "request failed", "error", err)
 	return Unavailable("the journal can't be reached")
+}
+
+// fullDetail names the limit behind a [journal.ErrFull].
+func fullDetail(err error) string {
+	for _, limit := range []error{refusal.ErrAccountFull, refusal.ErrServerFull} {
+		if errors.Is(err, limit) {
+			return limit.Error()
+		}
+	}
+	return "the journal is full; raise nats.maxBytes and nats.maxStore"
 }
 
 // Unavailable returns a 503 that asks the client to retry.

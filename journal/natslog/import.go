@@ -332,7 +332,7 @@ func (im *importer) flush() error {
 			failures = 0
 			continue
 		case outcome == outcomeFull:
-			return fmt.Errorf("record %d: %w: %w", im.nextSequence, journal.ErrFull, err)
+			return fmt.Errorf("record %d or one after it: %w", im.nextSequence, im.log.fullError(err))
 		case outcome == outcomeRefused && !natsconn.IsWrongLastSequence(err):
 			return fmt.Errorf("store record %d and those after it: %w", im.nextSequence, err)
 		}

@@ -1,14 +1,20 @@
 package natslog
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/refusal"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -79,4 +85,50 @@ func TestImportToServerWithLimits(t *testing.T) {
 	l, k := openLimited(t), foreign(t, 500)
 	require.NoError(t, l.Import(bounded(t, 30*time.Second), k, 500, noProgress))
 	requireStored(t, k.records, readAll(t, l))
+}
+
+// openInFullAccount opens a log whose account has room for some dozen events.
+func openInFullAccount(t *testing.T, syncs bool) *Log {
+	srv, url := natsenv.Server(t, func(o *server.Options) { o.SyncAlways = syncs })
+	l := open(t, Options{URL: url, MaxBytes: 1 << 20})
+	other, err := l.js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "other"})
+	require.NoError(t, err)
+	for range 4 {
+		_, err = l.js.Publish(t.Context(), other.CachedInfo().Config.Name, make([]byte, 1<<19))
+		require.NoError(t, err)
+	}
+	require.NoError(t, srv.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": {
+		MaxMemory: -1, MaxStore: 2<<20 + 20_000, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1,
+	}}))
+	return l
+}
+
+func TestFullAccountDeniesNoStoredEvent(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l, events := openInFullAccount(t, true), confirms("a", 200)
+		for range 2 { // the sender repeats it
+			_, err := l.Append(bounded(t, time.Minute), events...)
+			require.ErrorIs(t, refusal.Cause(err), refusal.ErrAccountFull)
+			stored := len(readAll(t, l))
+			require.Equal(t, stored == 0, errors.Is(err, journal.ErrFull), "%d are stored: %v", stored, err)
+			require.Contains(t, api.AsError(t.Context(), l.logger, err).Detail, "max_file")
+		}
+	})
+}
+
+// Only then does a server answer a batch that it has stored in part, and only if it does not sync.
+func TestLastEventOfABatchFindsNoRoom(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l := openInFullAccount(t, false)
+		var batch []*appendRequest
+		for _, events := range [][]journal.Event{confirms("a", 2), confirms("b", 2)} {
+			if len(batch) == 1 {
+				require.NoError(t, events[1].SetAttribute("padding", strings.Repeat("x", 19_000)))
+			}
+			batch = append(batch, must(newAppendRequest(bounded(t, time.Minute), events)))
+		}
+		l.commit(batch)
+		require.NoError(t, batch[0].err)
+		require.Equal(t, len(readAll(t, l)) == 2, errors.Is(batch[1].failure(batch[1].err), journal.ErrFull))
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/refusal"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/journal"
@@ -57,14 +58,15 @@ func (s *Sampler) reportStreams(r *Report) {
 }
 
 // AppendFault returns the cause and the remedy for records of the projector that
-// are overdue. The refusal is nil if NATS has not answered. Anybody may read a
+// are overdue. The error is nil if NATS has not answered. Anybody may read a
 // check, so the text has no subject, which would name a group.
-func AppendFault(refusal error) string {
-	answer, isAnswer := errors.AsType[*jetstream.APIError](refusal)
+func AppendFault(err error) string {
+	err = refusal.Cause(err)
+	answer, isAnswer := errors.AsType[*jetstream.APIError](err)
 	switch {
-	case errors.Is(refusal, journal.ErrFull):
+	case errors.Is(err, journal.ErrFull):
 		return "the journal or its NATS account is full: raise nats.maxBytes, or the limit that `nats account info` shows"
-	case errors.Is(refusal, nats.ErrPermissionViolation):
+	case errors.Is(err, nats.ErrPermissionViolation):
 		return "allow its NATS user to publish to " + natsnames.JournalToken + ".>"
 	case isAnswer:
 		return fmt.Sprintf("NATS answers %q; see `nats stream info %s`", answer.Description, natsnames.Journal)
