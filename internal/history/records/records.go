@@ -88,30 +88,25 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 	return nil
 }
 
-// resolveTime replaces q.Since by a sequence, if that time falls among the
-// records that were imported from another journal. The server can't seek to
-// those by time: it knows when they were imported, not when they were first
-// written. Nor can it seek across a step of the clock.
+// resolveTime replaces q.Since by a sequence where the server can't seek by time: across
+// a step of the clock, and in a stream with imported records. It knows only when those were
+// imported, so it would take them all for later than any time before the import.
 func (r *Reader) resolveTime(ctx context.Context, q Query) (Query, error) {
 	if q.Floor != 0 || q.Ceiling != 0 {
 		from, err := r.Search(ctx, q.Since, q.Floor, q.Ceiling)
 		q.From, q.Since = from, time.Time{}
 		return q, err
 	}
-	lastImported := r.log.Imported()
-	if q.Since.IsZero() || lastImported <= r.log.LastCut() {
+	cut := r.log.LastCut()
+	if q.Since.IsZero() || r.log.Imported() <= cut {
 		return q, nil
 	}
 
-	cut := r.log.LastCut()
-	low, err := r.Search(ctx, q.Since, cut+1, lastImported+1)
-	if err != nil {
-		return q, err
+	from, err := r.Search(ctx, q.Since, cut+1, 0)
+	if mayBeArchived := cut > 0 && from == cut+1; !mayBeArchived {
+		q.From, q.Since = from, time.Time{}
 	}
-	if mayBeArchived := cut > 0 && low == cut+1; low <= lastImported && !mayBeArchived {
-		q.From, q.Since = low, time.Time{}
-	}
-	return q, nil
+	return q, err
 }
 
 // Search returns the first sequence at or after a time, from floor to ceiling. The times

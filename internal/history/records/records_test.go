@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -76,4 +77,36 @@ func TestMissingRecordIsAnError(t *testing.T) {
 	all, err := read(records.Query{From: 7})
 	require.NoError(t, err)
 	require.Equal(t, []uint64{7, 8, 9, 10}, all)
+}
+
+func TestTimeSelectsRecordsAfterAnImport(t *testing.T) {
+	log, err := stream.Open(t.Context(), stream.Options{URL: natsenv.URLs(t, 1), MaxBytes: 64 << 20, Importing: true})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, log.Close(context.WithoutCancel(t.Context()))) })
+	grant := func(id string) journal.Event {
+		return journal.Event{ID: id, Source: "candidate/a", Group: "g", Component: "c", Data: &journal.Grant{Candidate: "a", Session: id}}
+	}
+	var old sim.Records
+	start := time.Now().Add(-24 * time.Hour)
+	for i := range 3 {
+		e := grant(fmt.Sprint(i))
+		raw, err := e.Encode()
+		require.NoError(t, err)
+		old = append(old, journal.NewRecord(uint64(i+1), start.Add(time.Duration(i)*time.Hour), e.Subject(), raw))
+	}
+	require.NoError(t, log.Import(t.Context(), old, 3, func(bool, uint64) {}))
+
+	since := func(hours time.Duration) (all []uint64) {
+		require.NoError(t, records.New(log).Each(t.Context(), records.Query{Since: start.Add(hours * time.Hour)}, func(r *journal.Record) bool {
+			all = append(all, r.Sequence)
+			return true
+		}))
+		return all
+	}
+	require.Empty(t, since(12), "between the last record and the import")
+	_, err = log.Append(t.Context(), grant("new"))
+	require.NoError(t, err)
+	for hours, want := range map[time.Duration][]uint64{-1: {1, 2, 3, 4}, 2: {3, 4}, 12: {4}, 25: nil} {
+		require.Equal(t, want, since(hours), "%d", hours)
+	}
 }
