@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	gozk "github.com/go-zookeeper/zk"
 )
@@ -37,17 +36,17 @@ func (o *object) checkRights(ctx context.Context, s *session, v *objectVersion) 
 	if v.fenceNode == nil {
 		return nil
 	}
+	u, _ := o.user(ctx, s) // only a shortcut
 	for _, name := range []string{o.entryPath(), o.pathOf(v.fence)} {
 		acl, err := s.getACL(ctx, name)
 		if err != nil {
 			return err
 		}
-		if acl == nil || slices.Contains(acl.entries, s.acl[0]) {
+		if acl == nil || (u != nil && slices.Contains(acl.entries, u.acl[0])) {
 			continue
 		}
-		// Only the server can judge another ACL. It does so before it compares the
-		// version, and no node has this one.
-		_, err = runRequest(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) { return conn.Set(name, nil, -2) })
+		// Only the server can judge another ACL.
+		_, err = runRequest(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) { return conn.Set(name, nil, noVersion) })
 		if err != nil && !matchesAnyError(err, conflictErrors()) {
 			return fmt.Errorf("the next leader can't be written to %s, whose ACL must allow zookeeper.credentials: %w", name, err)
 		}
@@ -55,25 +54,16 @@ func (o *object) checkRights(ctx context.Context, s *session, v *objectVersion) 
 	return nil
 }
 
-func formerIDs(digests []string, current string) (ids []string) {
-	for _, digest := range digests {
-		if user, password, _ := strings.Cut(digest, ":"); digest != current && current != "" {
-			ids = append(ids, gozk.DigestACL(gozk.PermAll, user, password)[0].ID)
-		}
-	}
-	return ids
-}
-
 // renewACLs gives a new password the rights of the former ones on the object's nodes
 // and their ancestors. ZooKeeper takes it for another user, and a restart forgets the others.
 func (o *object) renewACLs(ctx context.Context, s *session) {
-	if len(s.formerIDs) == 0 || o.target.spec.Observe {
+	if len(s.formerDigests) == 0 || o.target.spec.Observe {
 		return
 	}
 	defer s.suspendReadBatching()()
 	for _, name := range []string{o.entryPath(), o.claimNodePath, o.fencePath} {
 		for ; name != "/"; name = path.Dir(name) {
-			if err := s.renewACL(ctx, name); err != nil && ctx.Err() == nil {
+			if err := o.renewACL(ctx, s, name); err != nil && ctx.Err() == nil {
 				o.target.client.opts.Logger.Warn("failed to add the new password to the ACL of a znode", "path", name, "error", err)
 			}
 		}
@@ -82,22 +72,26 @@ func (o *object) renewACLs(ctx context.Context, s *session) {
 
 // renewACL replaces an ACL that journald has set. In another one the former password
 // stays, because other clients may use it.
-func (s *session) renewACL(ctx context.Context, name string) error {
+func (o *object) renewACL(ctx context.Context, s *session, name string) error {
 	acl, err := s.getACL(ctx, name)
 	if acl == nil {
 		return err
 	}
-	i := slices.IndexFunc(acl.entries, func(a gozk.ACL) bool { return slices.Contains(s.formerIDs, a.ID) })
-	if i < 0 || slices.ContainsFunc(acl.entries, func(a gozk.ACL) bool { return a.ID == s.acl[0].ID }) {
+	u, err := o.user(ctx, s)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(acl.entries, func(a gozk.ACL) bool { return slices.Contains(u.formerIDs, a.ID) })
+	if i < 0 || slices.ContainsFunc(acl.entries, func(a gozk.ACL) bool { return a.ID == u.acl[0].ID }) {
 		return nil
 	}
 	renewed := slices.Clone(acl.entries)
-	if renewed[i].ID = s.acl[0].ID; !slices.Equal(renewed, s.acl) {
+	if renewed[i].ID = u.acl[0].ID; !slices.Equal(renewed, u.acl) {
 		renewed = append(renewed, acl.entries[i])
 	}
 	_, err = runRequest(ctx, s, func(conn *gozk.Conn) (*gozk.Stat, error) { return conn.SetACL(name, renewed, acl.Aversion) })
 	if matchesAnyError(err, conflictErrors()) { // objects share their ancestors
-		return s.renewACL(ctx, name)
+		return o.renewACL(ctx, s, name)
 	}
 	return err
 }

@@ -97,6 +97,7 @@ func permanentErrors() []error {
 		gozk.ErrNoChildrenForEphemerals,
 		errQuotaExceeded,
 		errAuthRequired,
+		errUnknownHash,
 	}
 }
 

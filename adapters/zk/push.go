@@ -239,10 +239,9 @@ func (o *object) checkClaim(claim *node) error {
 // write applies the planned changes in one transaction, provided that the
 // znodes have not changed since they were read.
 func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVersion, error) {
-	if p.createsEntry() || p.placesFence() {
-		if err := o.createParents(ctx, s, p); err != nil {
-			return nil, classifyReadError(err)
-		}
+	acl, err := o.prepareCreation(ctx, s, p)
+	if err != nil {
+		return nil, classifyReadError(err)
 	}
 
 	if p.fence.Generation == "" || p.placesFence() {
@@ -259,7 +258,7 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 	var stat *gozk.Stat
 	err = o.target.client.opts.Wrap(ctx, func(ctx context.Context) error {
 		var err error
-		stat, err = s.transact(ctx, o.transactionOps(p, fenceData, s.acl))
+		stat, err = s.transact(ctx, o.transactionOps(p, fenceData, acl))
 		return err
 	})
 	if err != nil {
@@ -272,10 +271,23 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 	return written, nil
 }
 
-func (o *object) createParents(ctx context.Context, s *session, p *writePlan) error {
-	acl := s.acl
+// prepareCreation creates the parents of the nodes that a plan adds, and returns their ACL.
+// A plan that adds none needs no right to create, and no room in a quota.
+func (o *object) prepareCreation(ctx context.Context, s *session, p *writePlan) ([]gozk.ACL, error) {
+	keepsGeneration := p.fence.Generation != "" && p.fence.Generation == p.baseVersion.fence.Generation
+	if !p.createsEntry() && !p.placesFence() && p.claim != nil && keepsGeneration {
+		return nil, nil
+	}
+	u, err := o.user(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	return u.acl, o.createParents(ctx, s, p, u.acl)
+}
+
+func (o *object) createParents(ctx context.Context, s *session, p *writePlan, acl []gozk.ACL) error {
 	if p.createsEntry() {
-		if err := o.planDirectories(ctx, s, p); err != nil {
+		if err := o.planDirectories(ctx, s, p, acl); err != nil {
 			return err
 		}
 	}
@@ -290,15 +302,15 @@ func (o *object) createParents(ctx context.Context, s *session, p *writePlan) er
 
 // planDirectories creates the directories that components share. Those of this component
 // go into the transaction, by which [object.entryDeletion] knows them for journald's.
-func (o *object) planDirectories(ctx context.Context, s *session, p *writePlan) error {
+func (o *object) planDirectories(ctx context.Context, s *session, p *writePlan, acl []gozk.ACL) error {
 	own := o.ownPaths()
 	for _, name := range own[1:] {
 		if stat, err := s.statAncestor(ctx, name); err != nil || stat != nil {
 			return wrapReadError(name, err)
 		}
-		p.directories = slices.Insert(p.directories, 0, any(&gozk.CreateRequest{Path: name, Acl: s.acl}))
+		p.directories = slices.Insert(p.directories, 0, any(&gozk.CreateRequest{Path: name, Acl: acl}))
 	}
-	return s.createParents(ctx, own[len(own)-1], s.acl)
+	return s.createParents(ctx, own[len(own)-1], acl)
 }
 
 // entryPath returns the path of the node that contains the entry.

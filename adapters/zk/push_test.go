@@ -5,9 +5,11 @@ package zk_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -323,6 +325,42 @@ func TestDigestPermissions(t *testing.T) {
 	_, err := other.target(zk.Latch, "/latch/{component}").Push(t.Context(), document(9, "web", leader("http://web-3")))
 	require.ErrorIs(t, err, projector.ErrPermanent)
 	require.ErrorIs(t, err, gozk.ErrNoAuth)
+}
+
+func TestNewPasswordWithAnotherHash(t *testing.T) {
+	servers := testenv.ZooKeeper(t, "DigestAuthenticationProvider.digestAlg=SHA-256").Servers()
+	var digest atomic.Value
+	open := func(password string) *workspace {
+		digest.Store("journald:" + password)
+		w := newWorkspace(t, func(o *zk.Options) {
+			o.Servers, o.Digest, o.CurrentDigest = servers, "journald:"+password, func() string { return digest.Load().(string) }
+		})
+		w.base, w.direct = "/g", connect(t, servers, sessionTimeout)
+		return w
+	}
+	w := open("first")
+	target := w.target(zk.JSON, "/{component}")
+	w.push(target, owned("blue", document(7, "web", leader("http://web-1"))))
+	w.watch(target)
+
+	digest.Store("journald:second")
+	require.NoError(t, w.direct.AddAuth("digest", []byte("journald:first")))
+	for _, name := range []string{"/g/web", "/g", "/leadership-journal"} {
+		wait.Until(t, "the first password can't write "+name, func() bool {
+			_, err := w.direct.Set(name, nil, -2)
+			return errors.Is(err, gozk.ErrNoAuth)
+		})
+	}
+
+	w = open("second")
+	target = w.target(zk.JSON, "/{component}")
+	w.push(target, owned("blue", document(8, "api", leader("http://api-1"))))
+	ended := owned("blue", document(9, "web", nil))
+	w.push(target, ended)
+	require.NoError(t, target.(projector.Remover).Remove(t.Context(), ended))
+	left, _, err := w.direct.Children("/g")
+	require.NoError(t, err)
+	require.Equal(t, []string{"api"}, left)
 }
 
 // TestOpenParent requires one warning if the parent of znodes was there before,

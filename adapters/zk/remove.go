@@ -57,7 +57,7 @@ func (t *target) Remove(ctx context.Context, doc *projector.Document) error {
 }
 
 // endWatchOfMissingNode fires that watch, since the library can't remove one. A single
-// transaction creates and deletes the node with its missing ancestors.
+// transaction creates and deletes the node with its missing ancestors, so nobody sees their ACL.
 func (s *session) endWatchOfMissingNode(ctx context.Context, name string) error {
 	_, err := runRequest(ctx, s, func(conn *gozk.Conn) ([]gozk.MultiResponse, error) {
 		var ops []any
@@ -68,7 +68,8 @@ func (s *session) endWatchOfMissingNode(ctx context.Context, name string) error 
 			case exists:
 				return conn.Multi(ops...)
 			}
-			ops = slices.Concat([]any{&gozk.CreateRequest{Path: name, Acl: s.acl}}, ops, []any{&gozk.DeleteRequest{Path: name}})
+			create := &gozk.CreateRequest{Path: name, Acl: gozk.WorldACL(gozk.PermAll)}
+			ops = slices.Concat([]any{create}, ops, []any{&gozk.DeleteRequest{Path: name}})
 		}
 	})
 	return err
@@ -164,7 +165,7 @@ func (o *object) entryDeletion(ctx context.Context, s *session, v *objectVersion
 		}
 		isEntry := name == o.entryPath() && v.entry != nil && uint64(n.Mzxid) == v.entry.zxid
 		isForeign := uint64(n.Czxid) != claim.createdZxid || (n.DataLength > 0 && !isEntry)
-		if isForeign || int(n.NumChildren) > min(len(ops), 1) || !slices.Equal(n.entries, s.acl) {
+		if isForeign || int(n.NumChildren) > min(len(ops), 1) || !s.isOwnACL(n.entries) {
 			break
 		}
 		ops = append(ops, &gozk.DeleteRequest{Path: name, Version: n.Version})

@@ -6,8 +6,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-
-	gozk "github.com/go-zookeeper/zk"
 )
 
 const defaultPort = "2181"
@@ -61,20 +59,4 @@ func withDefaultPort(server string) (string, error) {
 		return "", fmt.Errorf("port %q is not between 1 and 65535", port)
 	}
 	return net.JoinHostPort(host, port), nil
-}
-
-// newACL returns the ACL for new nodes. With a digest (user:password), only
-// that user may change them. Everybody may still read them, so that clients can
-// find the leader without credentials.
-func newACL(digest string) ([]gozk.ACL, error) {
-	if digest == "" {
-		return gozk.WorldACL(gozk.PermAll), nil
-	}
-
-	user, password, ok := strings.Cut(digest, ":")
-	if !ok || user == "" || password == "" {
-		return nil, errors.New("the digest is not user:password")
-	}
-	owner := gozk.DigestACL(gozk.PermAll, user, password)
-	return append(owner, gozk.WorldACL(gozk.PermRead)...), nil
 }

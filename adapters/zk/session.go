@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	gozk "github.com/go-zookeeper/zk"
@@ -34,10 +35,10 @@ type session struct {
 	conn    *gozk.Conn
 	events  <-chan gozk.Event // closed when the goroutines of the library have ended
 	netConn net.Conn
-	digest  string     // the newest one when the session began
-	acl     []gozk.ACL // of new nodes
+	digest  string // the newest one when the session began
 
-	formerIDs []string // name the earlier digests in an ACL
+	formerDigests []string
+	knownUser     atomic.Pointer[user] // see [object.user]
 
 	ctx    context.Context // context that ends when the connection is lost
 	cancel context.CancelCauseFunc
@@ -53,7 +54,7 @@ type session struct {
 // With TLS, its certificate must have the name.
 func (c *Client) openSession(ctx context.Context, name, server string) (*session, error) {
 	digest := c.opts.CurrentDigest()
-	acl, err := newACL(digest)
+	err := validateDigest(digest)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +62,10 @@ func (c *Client) openSession(ctx context.Context, name, server string) (*session
 		c.digests = append(c.digests, digest)
 	}
 
-	s := &session{server: server, digest: digest, acl: acl, formerIDs: formerIDs(c.digests, digest)}
+	s := &session{server: server, digest: digest}
+	if digest != "" {
+		s.formerDigests = slices.DeleteFunc(slices.Clone(c.digests), func(d string) bool { return d == digest })
+	}
 	defer s.suspendReadBatching()()
 	if s.netConn, err = c.dial(ctx, name, server, &s.responseWaiters); err != nil {
 		return nil, err
