@@ -15,9 +15,53 @@ import (
 const rolloutHops = 3
 
 // countClosedTerm is called at the end of the open term, for the ends that are neither a reported failure nor a lapse.
+//
+// In a switchover the successor's grant often overtakes the old leader's report of its stop. The term must count at
+// once, since a crashed leader never reports. So the series that an orderly stop would have left is kept beside it.
 func (f *recordApplier) countClosedTerm(c *Component) {
+	if c.Handover != nil {
+		c.Handover.IfOrderly = nil
+	}
+	_, isGrant := f.record.Event.Data.(*journal.Grant)
+	if isOrderly := f.isOrderlyEnd(c); isOrderly || !isGrant || c.hasCounted(c.Term.Epoch) || !f.group.has(feature.OvertakenStops) {
+		f.countEnd(c, isOrderly)
+		return
+	}
+
+	before := c.handoverState().Failures.clone()
+	if f.countEnd(c, false); !c.hasCounted(c.Term.Epoch) {
+		return
+	}
+	h, counted := c.Handover, c.Handover.Failures
+	h.Failures = before
+	f.countEnd(c, true)
+	h.Failures, h.IfOrderly = counted, &pendingSeries{Failures: h.Failures}
+}
+
+// pendingSeries replaces a component's series if the holder of its last term reports an orderly stop.
+type pendingSeries struct {
+	Failures *failureSeries `json:"failures,omitzero"` // nil if that stop ends the series
+}
+
+// hasCounted reports whether a term is the last one of the series.
+func (c *Component) hasCounted(epoch uint64) bool {
+	s := c.handoverState().Failures
+	return s != nil && s.Epoch == epoch
+}
+
+// recountOvertakenStop is called when the holder of a superseded term has promptly reported its stop.
+func (c *Component) recountOvertakenStop(s *Session, reason string) {
+	h := c.Handover
+	word, _, _ := strings.Cut(reason, ":")
+	if h.IfOrderly != nil && c.hasCounted(s.Epoch) && !slices.Contains([]string{journal.EndFailed, reasonLockLost, reasonExpired}, word) {
+		h.Failures = h.IfOrderly.Failures
+	}
+	h.IfOrderly = nil
+}
+
+func (f *recordApplier) countEnd(c *Component, isOrderly bool) {
 	t, s := c.Term, c.handoverState().Failures
-	switch isOrderly := f.isOrderlyEnd(c); {
+	switch {
 	case t.Began == 0, s != nil && s.Epoch == t.Epoch:
 	case s == nil && (c.LastEndedTerm() == nil || !f.group.isShort(c, t.StoppedAt())): // a single failover needs no memory
 	case t.Yield == nil && (!isOrderly || t.workTime() < f.group.settleTime()):
@@ -115,6 +159,9 @@ func (f *recordApplier) endAbandonedLoop(d *journal.Clear) {
 // loopingSince returns the start of a crash loop that counts for rule NoLeader, or zero.
 func (d *decider) loopingSince(isLeaderless bool) time.Time {
 	g, t, s := d.group, d.component.Term, d.component.handoverState().Failures
+	if s.IsLoop() && d.awaitsOvertakenStop() {
+		s = d.component.Handover.IfOrderly.Failures
+	}
 	if !s.IsLoop() {
 		return time.Time{}
 	}
@@ -126,6 +173,22 @@ func (d *decider) loopingSince(isLeaderless bool) time.Time {
 		return s.Since
 	}
 	return time.Time{}
+}
+
+// awaitsOvertakenStop reports whether the superseded holder of the series' last term still sends heartbeats, and has
+// time left to report its stop. One that has crashed, restarted or reported a loss is not waited for.
+func (d *decider) awaitsOvertakenStop() bool {
+	c, h, last := d.component, d.component.Handover, d.component.LastEndedTerm()
+	if h.IfOrderly == nil || d.isAudit || c.Term == nil || last == nil || !c.hasCounted(last.Epoch) {
+		return false
+	}
+	k := d.group.Candidates[last.Candidate]
+	if k == nil || !k.SendsHeartbeats || k.Joined == 0 || k.Joined > last.Epoch || d.hasMissedHeartbeats(k) {
+		return false
+	}
+	return slices.ContainsFunc(h.Stopping, func(s Stopping) bool {
+		return s.Session == last.ID && !d.deadlinePassed(s.Closed.Add(lateReportsWithin))
+	})
 }
 
 // hasPassedTrial reports whether a leader that follows a relapse has outlasted the trial. A crash

@@ -168,10 +168,9 @@ func (w dateWalk) handover(h *Handover) {
 	if h.Successor != nil {
 		w.in("Successor.Since").time(&h.Successor.Since)
 	}
-	if h.Failures != nil {
-		w.in("Failures.Since").time(&h.Failures.Since)
-		w.in("Failures.Began").time(&h.Failures.Began)
-		w.in("Failures.Last").time(&h.Failures.Last)
+	w.in("Failures").failures(h.Failures)
+	if h.IfOrderly != nil {
+		w.in("IfOrderly.Failures").failures(h.IfOrderly.Failures)
 	}
 	if h.Need != nil {
 		w.in("Need.UnusedSince").time(&h.Need.UnusedSince)
@@ -187,6 +186,14 @@ func (w dateWalk) handover(h *Handover) {
 	}
 	if h.Drained != nil {
 		w.in("Drained.At").time(&h.Drained.At)
+	}
+}
+
+func (w dateWalk) failures(s *failureSeries) {
+	if s != nil {
+		w.in("Since").time(&s.Since)
+		w.in("Began").time(&s.Began)
+		w.in("Last").time(&s.Last)
 	}
 }
 

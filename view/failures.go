@@ -30,6 +30,18 @@ type failureSeries struct {
 	Gaps          policy.Duration `json:"gaps,omitzero"`
 }
 
+// clone returns a copy that shares no memory. s may be nil.
+func (s *failureSeries) clone() *failureSeries {
+	if s == nil {
+		return nil
+	}
+	copied := *s
+	if s.Holders != nil {
+		copied.Holders = new(slices.Clone(*s.Holders))
+	}
+	return &copied
+}
+
 // maxSettleTime is the longest time within which a term counts as having ended at once.
 const maxSettleTime = 10 * time.Second
 

@@ -126,7 +126,7 @@ func (f *recordApplier) noteLateConfirm(s *Session) {
 
 // noteOvertakenStop handles the report of a stop that the successor's grant has overtaken, as is common
 // if the successor was waiting for the lock. A much later report is that of a holder that had lost its lock unawares.
-func (f *recordApplier) noteOvertakenStop(c *Component, s *Session) {
+func (f *recordApplier) noteOvertakenStop(c *Component, s *Session, reason string) {
 	g := f.group
 	if !g.has(feature.Availability) || g.Policy.Election == policy.Managed || c.Term == nil || s.Ended != c.Term.Epoch {
 		return
@@ -134,6 +134,7 @@ func (f *recordApplier) noteOvertakenStop(c *Component, s *Session) {
 	n, isPrompt := g.EndNote(c, s.Epoch), time.Duration(f.statedTime()-s.Until).Abs() <= lateReportsWithin
 	if isPrompt && n.Stop == 0 && n.Lapse == nil {
 		g.mutableEndNote(c, s.Epoch).Stop, c.isCachedHashValid = f.record.Sequence, false
+		c.recountOvertakenStop(s, reason)
 	}
 }
 

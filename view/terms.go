@@ -429,7 +429,7 @@ func (f *recordApplier) applyRelease(d *journal.Release) judgement {
 		// A late release still proves that a former leader has stopped.
 		f.component.markFormerLeaderStopped(d.Session)
 		if s := f.component.endedSession(d.Session); s != nil {
-			f.noteOvertakenStop(f.component, s)
+			f.noteOvertakenStop(f.component, s, d.Reason)
 		}
 		return result
 	}
@@ -472,7 +472,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		if s := c.endedSession(d.Session); s == nil {
 			f.refuseSession(d.Session, d.Candidate)
 		} else if f.role != journal.RoleObserver && isVoluntary(d.Reason) { // a successor also revokes the session that it follows
-			f.noteOvertakenStop(c, s)
+			f.noteOvertakenStop(c, s, d.Reason)
 		}
 		c.removeTermOverlap(d.Session)
 		c.endConflict(d.Session)

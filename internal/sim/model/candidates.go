@@ -205,6 +205,9 @@ func (m *Model) leave(d *journal.Leave) string {
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
+		if t := c.lastEndedTerm; t != nil && k.isHolderOf(t) {
+			m.noteOvertakenStop(c, t, d.Reason)
+		}
 		if t := c.term; t != nil && k.isHolderOf(t) {
 			t.wasLeft = m.isManaged() && !t.hasLapsed
 			t.stop(m.now)

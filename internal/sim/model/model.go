@@ -131,6 +131,10 @@ type term struct {
 	electedWhileFailing  bool // elected while failing, for lack of a better candidate
 	yieldBlocked         bool // the holder is failing, but its yield is blocked
 	yield                *yield
+
+	// If a superseded holder promptly reports an orderly stop, failuresIfOrderly replaces the component's series.
+	mayProveOrderly   bool
+	failuresIfOrderly []failure
 }
 
 // yield is journald's order to a leader to step down.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/leadership-journal/journald/journal"
 )
 
 // This file models rules Page, CrashLoop and LeaderUnhealthy.
@@ -187,8 +189,29 @@ func (m *Model) continueSeries(series []failure, f failure) failure {
 func (m *Model) noteEnd(c *component, reason string) {
 	t := c.term
 	t.stop(m.now)
-	worked, hasWorked := m.workTime(t)
 	isOrderly := t.released || c.loss.isOrderly || slices.Contains([]string{"released", "yielded", "shutdown"}, reason)
+	if t.mayProveOrderly = reason == "superseded" && !c.hasFailed(t); t.mayProveOrderly {
+		before := slices.Clone(c.failures)
+		m.countEnd(c, true)
+		t.failuresIfOrderly, c.failures = c.failures, before
+	}
+	m.countEnd(c, isOrderly)
+}
+
+// noteOvertakenStop takes the report of a stop that has arrived just after the successor's grant.
+func (m *Model) noteOvertakenStop(c *component, t *term, reason string) {
+	if t == nil || t != c.lastEndedTerm || c.term == nil || m.isManaged() || m.now.Sub(t.stoppedAt) > 2*time.Second {
+		return
+	}
+	if t.mayProveOrderly && c.hasFailed(t) && !journal.IsFailure(reason) && reason != "lost" && reason != "expired" {
+		c.failures = t.failuresIfOrderly
+	}
+	t.mayProveOrderly = false
+}
+
+func (m *Model) countEnd(c *component, isOrderly bool) {
+	t := c.term
+	worked, hasWorked := m.workTime(t)
 	switch {
 	case !hasWorked, c.hasFailed(t), c.failures == nil && (c.lastEndedTerm == nil || !m.isShort(c)):
 	case t.yield == nil && (!isOrderly || worked < m.settleTime()):

@@ -206,6 +206,7 @@ func (m *Model) release(c *component, d *journal.Release) string {
 		return "unknown-session"
 	case granted != c.term:
 		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, func(t *term) bool { return t == granted })
+		m.noteOvertakenStop(c, granted, d.Reason)
 		return "stale"
 	case granted.released:
 		return "duplicate"
@@ -223,6 +224,9 @@ func (m *Model) revoke(c *component, d *journal.Revoke) string {
 		// refused, or it proves that an earlier term is over.
 		if c.sessions[d.Session] == nil {
 			c.refusedSessions[d.Session] = true
+		}
+		if slices.Contains([]string{"released", "yielded", "shutdown", "finished"}, d.Reason) {
+			m.noteOvertakenStop(c, c.sessions[d.Session], d.Reason)
 		}
 		isRevoked := func(t *term) bool { return t.session == d.Session }
 		c.unreleasedTerms = slices.DeleteFunc(c.unreleasedTerms, isRevoked)
