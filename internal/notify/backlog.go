@@ -5,10 +5,14 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"time"
 )
 
 // maxBacklog is the number of notifications by which a receiver may lag before it needs a feed of its own.
 const maxBacklog = 4 * maxPending
+
+// stopWait is how long a change of the leader waits for the old leader's report, which counts if it is at most 2 s late.
+const stopWait = 2500 * time.Millisecond
 
 // backlog has the latest notifications of the feed that all senders share.
 type backlog struct {
@@ -16,9 +20,16 @@ type backlog struct {
 	feed    *feed
 
 	mu         sync.Mutex
-	news       []*notification // of the records in (start, end]; they never change
+	news       []*notification // of the records in (start, end]; they never change once a sender has seen them
+	waiting    []*waiter       // those that no sender sees yet, nor what follows them
 	start, end uint64
 	changed    chan struct{}
+}
+
+// waiter is a notification with awaitsStop.
+type waiter struct {
+	*notification
+	timer *time.Timer
 }
 
 func newBacklog(f *feed) *backlog {
@@ -30,14 +41,52 @@ func (b *backlog) fill(ctx context.Context) error {
 	return b.feed.follow(ctx, &b.folding, func(found []*notification, end uint64) bool {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.news, b.end = append(b.news, found...), end
+		for _, n := range found {
+			b.add(n)
+		}
+		b.end = end
 		if extra := len(b.news) - maxBacklog; extra > maxPending {
 			b.start, b.news = b.news[extra-1].Sequence, slices.Clone(b.news[extra:])
 		}
-		close(b.changed)
-		b.changed = make(chan struct{})
+		b.announce()
 		return true
 	})
+}
+
+// add needs b.mu, like release and announce.
+func (b *backlog) add(n *notification) {
+	if i := slices.IndexFunc(b.waiting, func(w *waiter) bool { return w.Sequence == n.amends }); i >= 0 {
+		w, amended := b.waiting[i], *n
+		amended.Sequence, amended.amends = n.amends, 0
+		if at := slices.Index(b.news, w.notification); at >= 0 {
+			b.news[at] = &amended
+		}
+		if w.notification = &amended; !n.awaitsStop {
+			b.release(w)
+		}
+		return
+	}
+	if b.news = append(b.news, n); n.amends != 0 || !n.awaitsStop {
+		return
+	}
+	w := &waiter{notification: n}
+	w.timer = time.AfterFunc(stopWait, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.release(w)
+		b.announce()
+	})
+	b.waiting = append(b.waiting, w)
+}
+
+func (b *backlog) release(w *waiter) {
+	w.timer.Stop()
+	b.waiting = slices.DeleteFunc(b.waiting, func(other *waiter) bool { return other == w })
+}
+
+func (b *backlog) announce() {
+	close(b.changed)
+	b.changed = make(chan struct{})
 }
 
 // after returns the notifications from after a record up to end, and a channel that is closed
@@ -48,7 +97,11 @@ func (b *backlog) after(sequence uint64) (news []*notification, end uint64, chan
 	if sequence < b.start {
 		return nil, b.start, nil
 	}
-	return newsAfter(b.news, sequence), b.end, b.changed
+	news, end = newsAfter(b.news, sequence), b.end
+	if i := slices.IndexFunc(b.waiting, func(w *waiter) bool { return w.Sequence > sequence }); i >= 0 {
+		end = b.waiting[i].Sequence - 1
+	}
+	return news[:len(news)-len(newsAfter(news, end))], end, b.changed
 }
 
 func newsAfter(news []*notification, sequence uint64) []*notification {

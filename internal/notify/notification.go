@@ -48,6 +48,8 @@ type notification struct {
 
 	why string // the part of Text that `journald why` says
 
+	awaitsStop bool // the previous leader's report of its stop may still be on its way
+
 	// amends is the sequence of a notification that this one replaces, unless that was sent.
 	amends uint64
 }

@@ -34,6 +34,7 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 			return fmt.Errorf("explain record %d: %w", n.Sequence, err)
 		default:
 			n.explain(answer)
+			n.awaitsStop = n.Kind == kindLeader && f.mayReportStop(n)
 		}
 	}
 	if n.Kind == kindResolved && n.Leader != "" {
@@ -47,6 +48,18 @@ func (f *feed) complete(ctx context.Context, n *notification) error {
 		n.Severity, n.Text = api.AlertSeverity(n.Alert), strings.TrimSpace(n.headline()+" "+n.why)
 	}
 	return nil
+}
+
+// mayReportStop reports whether nothing but its successor's grant has ended the term before a new leader.
+func (f *feed) mayReportStop(n *notification) bool {
+	g := f.timeline.View().Group(n.Group)
+	c := g.Components[n.Component]
+	last := c.LastEndedTerm()
+	if last == nil || last.Ended != c.Epoch || last.Candidate == n.Leader || c.FromObserver() {
+		return false
+	}
+	note := g.EndNote(c, last.Epoch)
+	return note.Stop == 0 && note.Lapse == nil
 }
 
 func (n *notification) headline() string {

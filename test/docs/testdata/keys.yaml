@@ -56,7 +56,7 @@ Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.
 Target.Path: Path in ZooKeeper. It may contain `{component}`.
 Target.Guarded: "Set this for a ConfigMap that a running Flink writes itself. journald reads the leaders from it and applies `onErase`, but never writes a leader to it."
-Notifications.GroupWait: journald collects changes, and sends them as one message once none has arrived for this long. No change waits longer than ten times this value.
+Notifications.GroupWait: journald collects changes, and sends them as one message once none has arrived for this long. No change waits for others longer than ten times this value.
 Target.Observe: "If true, journald only reads this object, and records its election in the journal."
 KubernetesAuth.Verify: Verify tokens by a TokenReview (`review`), or with the cluster's public `keys`.
 KubernetesAuth.Issuers: "If the API server has several `--service-account-issuer` flags, list all values but the first, separated by commas. Only `verify: keys` needs them."
