@@ -3,8 +3,10 @@ package projector
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/ending"
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
@@ -25,19 +27,36 @@ func (c *Core) settleOpenTerm(w *withdrawal) {
 	g, t := w.group, w.component.Term
 	var data journal.Data
 	var batch pendingBatch
+	var events []journal.Event
+	now := laterTime(c.lapses.clock.log, c.view.Time())
 	if c.deservesItsAddress(w) { // the writers wait for it, so that the targets don't lose the address meanwhile
 		data, batch.republishes = reconfirmation(t, w.component.Intent.Before), w
 		c.republishing[w] = true
 	} else if reason := c.whyRevoke(w); reason != "" {
-		data = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason}
+		data, events = &journal.Revoke{Session: t.Session, Candidate: t.Candidate, Reason: reason}, c.dateLastSign(w, now)
 	} else {
 		return
 	}
 	w.hasSettledTerm = true
-	c.queueBatch(batch, []journal.Event{{
+	c.queueBatch(batch, append(events, journal.Event{
 		ID: fmt.Sprintf("%s-%d-%d", data.Kind(), c.takeoverSequence, w.sequence), Source: "journald/" + c.opts.Instance,
-		Time: laterTime(c.lapses.clock.log, c.view.Time()), Group: g.Name, Component: w.component.Name, Data: data,
-	}})
+		Time: now, Group: g.Name, Component: w.component.Name, Data: data,
+	}))
+}
+
+// dateLastSign returns the note that ends the work of an unheard holder at its last sign of life, if there is one.
+// The revoke alone would count the time up to the order as led.
+func (c *Core) dateLastSign(w *withdrawal, now time.Time) []journal.Event {
+	g, t := w.group, w.component.Term
+	since := g.UnheardSince(w.component, now, c.Liveness())
+	if since.IsZero() || t.Began == 0 || t.Stopped != 0 || !feature.Accounts.In(c.view.Rules()) {
+		return nil
+	}
+	return []journal.Event{{
+		ID: fmt.Sprintf("last-sign-%d-%d", c.takeoverSequence, w.sequence), Source: c.eventSource,
+		Time: now, Group: g.Name, Component: w.component.Name,
+		Data: &journal.Watch{Target: proofsPosition, Gap: true, Sequence: t.Epoch, Since: since, Until: now, Vacant: journal.EndLapsed},
+	}}
 }
 
 // awaitsRepublish reports whether a write to an object would remove an address that is about to be confirmed again.
@@ -70,16 +89,21 @@ func (w *withdrawal) wasOvertaken() bool {
 	return !t.Since.Before(w.sentAt) || (t.Notes != nil && !t.Notes.RecordedAt.Before(w.sentAt))
 }
 
-// whyRevoke returns the reason for which the open term ends with its election, or "".
+// whyRevoke returns the reason for which the open term ends with its election, or "". It claims no failure that nobody has seen.
 func (c *Core) whyRevoke(w *withdrawal) string {
-	switch g, t := w.group, w.component.Term; {
+	g, t := w.group, w.component.Term
+	isSilent := g.Candidates[t.Candidate] != nil && !g.Candidates[t.Candidate].SilentSince().IsZero()
+	switch isManaged := g.Policy.Election == policy.Managed; {
 	case !w.isForget() || c.mayHoldLease(g, t):
 	case g.HolderLeft(t) != 0:
 		return "shutdown"
-	case g.Candidates[t.Candidate] != nil && !g.Candidates[t.Candidate].SilentSince().IsZero():
+	case !isSilent && (isManaged || w.wasOvertaken()): // a managed election replaces a holder without a lease itself
+	case t.Released:
+		return words.Released
+	case isManaged, t.HasLapsed():
 		return words.Expired
-	case g.Policy.Election != policy.Managed && !w.wasOvertaken(): // a managed election replaces a holder without a lease itself
-		return "lost"
+	default:
+		return words.Silent
 	}
 	return ""
 }

@@ -77,3 +77,13 @@ func (g *Group) isExpectedToReport(k *Candidate) bool {
 	isAbsent := k.Absence != nil || (k.Silent != nil && g.has(feature.Availability)) // the note of its absence comes later
 	return k.reportsHealth() && (!isAbsent || (k.IsMember() && g.isMissed(k)))
 }
+
+// IgnoredAfter returns the time after which a candidate's order to step down counts as ignored, as by rule YieldIgnored.
+func (g *Group) IgnoredAfter(candidate string) time.Duration {
+	return g.ReleaseWithin(&Term{Candidate: candidate}) + time.Duration(afterRelease(g))
+}
+
+// HasIgnoredYield reports whether the alert YieldIgnored is about the present order of the open term.
+func (c *Component) HasIgnoredYield() bool {
+	return c.Term.Yield != nil && alertSequence(c.Alerts, alertYieldIgnored) > c.Term.Yield.Sequence
+}

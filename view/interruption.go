@@ -261,3 +261,13 @@ func (v *View) OverrideObserverInterruptions(open map[string][]Interruption) (un
 		}
 	}
 }
+
+// LastSilence returns the start of the newest silence of a leader that began within a period, or zero.
+func (c *Component) LastSilence(p Period) time.Time {
+	for _, i := range slices.Backward(c.handoverState().Interruptions) {
+		if i.Observer == silenceObserver && !i.Since.Before(p.Since) && i.Since.Before(p.Until) {
+			return i.Since
+		}
+	}
+	return time.Time{}
+}

@@ -142,3 +142,18 @@ func (l Liveness) ProvenUntil(g *Group, t *Term) time.Time {
 	}
 	return maxTime(proven, maxTime(t.Since, t.Began.timeOrZero())).UTC()
 }
+
+// UnheardSince returns the last sign of life of an external leader that is silent or has missed two heartbeats, and otherwise zero.
+func (g *Group) UnheardSince(c *Component, now time.Time, live Liveness) time.Time {
+	t := c.Term
+	if t.notes().SilencedBy != 0 {
+		return c.LastSilence(Period{Since: t.Since, Until: now})
+	}
+	if live.Proven == nil || !g.IsKnownOnlyByHeartbeats(c) || live.Proven(g.Reporter(t)).IsZero() {
+		return time.Time{}
+	}
+	if last := maxTime(live.Proven(g.Reporter(t)), g.lastRecordedSign(c)); now.Sub(last) > 2*time.Duration(g.Policy.Lease.RenewEvery) {
+		return last.UTC()
+	}
+	return time.Time{}
+}

@@ -94,7 +94,7 @@ func (s *componentStats) follow(step *tracker.Step, c *view.Component) *tracker.
 
 // failedTerm returns the open term if its holder has failed, or else nil.
 func (s *componentStats) failedTerm(g *view.Group, c *view.Component) *tracker.Term {
-	if c.Term == nil || c.Term.Stopped == 0 {
+	if c.Term == nil || c.Term.Stopped == 0 || c.HasEnded() { // the revoke that follows the end of an election tells the reason
 		return nil
 	}
 	if t := s.track.OpenTerm(g, c); t.Ending.IsOver && slices.Contains(failureLabels(), endLabel(t.Ending)) {

@@ -79,6 +79,21 @@ func (r *Reader) Downtime() *Downtime {
 	return d
 }
 
+// IsUnfollowed reports whether the newest downtime began with the stop of a term, and was seen for leaderlessAfter.
+func (r *Reader) IsUnfollowed(t *Term, now time.Time) bool {
+	g, c := r.Group, r.Component
+	gap := view.Period{Since: t.Until}
+	switch d := r.Downtime(); {
+	case t.ConfirmedBy == 0 || t.Until.IsZero():
+		return false
+	case d != nil && !d.Since.After(t.Until):
+		gap.Until = cmp.Or(d.Until, now)
+	case c.HasEnded():
+		gap.Until = c.Handover.EndedAt
+	}
+	return g.ObservedDuration(c, gap) >= time.Duration(g.Policy.LeaderlessAfter)
+}
+
 // CrashLoopBefore returns the number of terms that have failed in a row just before the present leader, or 0.
 // Since none of them got work done, the outage lasts from the first failure to the start of that leader.
 func CrashLoopBefore(c *view.Component) (terms int, outage time.Duration) {

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -52,6 +53,21 @@ func (w *Window) hidden(isOnlyObserved bool) []Interval {
 		return w.all
 	}
 	return w.own
+}
+
+// DowntimeFrom returns the known length of the gap that begins at a time. periods are those of [Track.All].
+func (w *Window) DowntimeFrom(since int64, periods []Period) (length time.Duration) {
+	first := sort.Search(len(periods), func(i int) bool { return periods[i].Until > since })
+	for _, p := range periods[first:] {
+		if p.Kind != Gap || p.Since > since {
+			break
+		}
+		p.Since, since = since, p.Until
+		for part := range w.Known(p) {
+			length += part.Length()
+		}
+	}
+	return length
 }
 
 // Figures are the totals of a component in a window.

@@ -157,7 +157,10 @@ func (t *Track) updateWork(s *Step, c *view.Component, endedGap *Period) {
 			t.ledSince = max(t.ledSince, endedGap.Until)
 		}
 	case !isLed && t.ledSince != 0:
-		t.addPeriod(s, Led, view.Period{Since: Time(t.ledSince), Until: t.workedUntil(s, c)}, nil)
+		led := t.addPeriod(s, Led, view.Period{Since: Time(t.ledSince), Until: t.workedUntil(s, c)}, nil)
+		if c.HasEnded() && c.Term != nil && c.Term.Stopped == 0 {
+			t.open.ledUntil = led.Until
+		}
 		t.ledSince = 0
 	}
 }

@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
@@ -19,9 +20,14 @@ type Outline struct {
 	period view.Period
 	isIdle bool // a managed term without a confirmation
 
+	ignoredAfter time.Duration // see [view.Group.IgnoredAfter]
+	silentSince  time.Time     // the start of its last silence, or zero
+
 	// A Track has seen these in the view. Otherwise the records tell them.
-	yield     words.Ending
-	successor string
+	yield       words.Ending
+	toldAt      time.Time
+	successor   string
+	isAbandoned bool // its election has ended while it was silent
 }
 
 // Term completes the outline with its records, as from [Reader.Find].
@@ -33,7 +39,18 @@ func (o *Outline) Term(find func(sequence uint64) *journal.Record) Term {
 	if dated.period.Since.IsZero() {
 		dated.period.Since = view.OccurredAt(find(o.Epoch))
 	}
+	dated.toldAt = find(o.Note.Told).Time
+	if revoke := journal.RevokeOf(find(o.Ended).Event.Data); isOfOvertakenTerm(revoke) {
+		// Only a grant shows that somebody else has won the lock. Any other cause has ended the election.
+		cause := find(revoke.Cause[0]).Event.Data
+		dated.isAbandoned = cause != nil && cause.Kind() != "grant"
+	}
 	return dated.term(find(o.Ended), func(sequence uint64) journal.Data { return find(sequence).Event.Data })
+}
+
+// isOfOvertakenTerm reports whether a revoke, which may be nil, is that of rule Overtaken.
+func isOfOvertakenTerm(d *journal.Revoke) bool {
+	return d != nil && d.Decision != nil && d.Reason == "lost" && d.End == journal.EndUnmeasured && len(d.Cause) > 0
 }
 
 // term takes the record that has ended the term, and a source of the others. Any of them may be missing.
@@ -43,7 +60,23 @@ func (o *Outline) term(end *journal.Record, data func(sequence uint64) journal.D
 	if t.Until.IsZero() && end.Event.Data != nil {
 		t.Until = endByRecord(t.Since, end)
 	}
+	t.Ending.IsOrderIgnored = o.hasIgnoredOrder(&t, end)
+	if o.isAbandoned && isOfOvertakenTerm(journal.RevokeOf(end.Event.Data)) {
+		// That revoke only frees the office. Nobody has seen the holder lose its lock, or work after its last sign.
+		e := words.Ending{Reason: words.Silent, Found: t.Ending.Found, FoundReason: t.Ending.FoundReason, Incident: t.Ending.Incident}
+		t.Until, t.Ending = cmp.Or(o.silentSince, t.Until), Ending{Ending: e, IsOver: true}
+	}
 	return t
+}
+
+// hasIgnoredOrder reports whether the holder has led beyond its time to step down. A superseded term
+// is measured by the next grant, which no later record corrects.
+func (o *Outline) hasIgnoredOrder(t *Term, end *journal.Record) bool {
+	until := t.Until
+	if t.Ending.Reason == words.Superseded {
+		until = end.Time
+	}
+	return !o.toldAt.IsZero() && until.Sub(o.toldAt) > o.ignoredAfter
 }
 
 func (o *Outline) ending(end journal.Data, data func(sequence uint64) journal.Data) Ending {

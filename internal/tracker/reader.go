@@ -26,6 +26,7 @@ func (r *Reader) Outline(s *view.Session) *Outline {
 	o := &Outline{
 		Session: *s, Note: g.EndNote(c, s.Epoch), CauseBy: c.CauseRecord(s.Epoch), Late: c.LateTerm(s.Epoch),
 		period: s.Period(), isIdle: g.Policy.Election == policy.Managed && s.Confirmed == 0,
+		ignoredAfter: g.IgnoredAfter(s.Candidate), silentSince: c.LastSilence(s.Period()),
 	}
 	if t := c.Term; t != nil && t.Epoch == s.Epoch {
 		o.period.Since = t.Since

@@ -38,7 +38,7 @@ type Ending struct {
 // IsChange reports whether the end counts as a change of the leader. That of a whole
 // election does not, nor that of a grant to a candidate that had no lease.
 func (e Ending) IsChange() bool {
-	return e.IsOver && e.End != journal.EndDeleted && (!e.HasNotWorked || e.Release != "lost")
+	return e.IsOver && e.End != journal.EndDeleted && e.Reason != words.Silent && (!e.HasNotWorked || e.Release != "lost")
 }
 
 // WithLapse adds that the holder had lost its lease or lock before its term ended.

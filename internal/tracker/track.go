@@ -89,6 +89,8 @@ type openTerm struct {
 	stopBy, causeBy          uint64
 	stop, cause              journal.Data
 	isStopUnmeasured         bool
+	isAbandoned              bool  // see [Outline]
+	ledUntil                 int64 // set if only the end of its election has ended its work
 }
 
 // Change is what a record has done to a component.
@@ -170,6 +172,7 @@ func overtakenTerm(s *Step, c *view.Component) *view.Session {
 
 func (t *Track) updateTerm(s *Step, c *view.Component, change *Change) {
 	r := s.Record
+	t.correctLastWork(s, c, change)
 	if was := t.open.Term; was != c.Term {
 		change.Renamed = was != nil && c.Term != nil && c.Term.Continues(was.Epoch)
 		if was != nil && !change.Renamed {
@@ -194,6 +197,23 @@ func (t *Track) updateTerm(s *Step, c *view.Component, change *Change) {
 		}
 	}
 	o.isStopUnmeasured = o.Stopped != 0 && o.Began != 0 && c.Vacancy().End == journal.EndUnmeasured
+	o.isAbandoned = o.isAbandoned || (c.HasEnded() && o.Notes != nil && o.Notes.OvertakenBy == r.Sequence)
+}
+
+// correctLastWork takes back the work of a leader that turns out to have stopped before its election was ended.
+func (t *Track) correctLastWork(s *Step, c *view.Component, change *Change) {
+	o := &t.open
+	if o.ledUntil == 0 || o.Stopped == 0 {
+		return
+	}
+	switch dead := (view.Period{Since: o.StoppedAt(), Until: Time(o.ledUntil)}); {
+	case !dead.Until.After(dead.Since):
+	case c.IsJob():
+		t.addCorrection(s, erased, dead, nil)
+	default:
+		change.Gap = t.addCorrection(s, Gap, dead, &Story{Cause: o.Candidate + stoppedRenewing, HasLostLeader: true})
+	}
+	o.ledUntil = 0
 }
 
 // OpenTerm returns the open term of a component, which must have one.
@@ -216,7 +236,11 @@ func (t *Track) term(g *view.Group, c *view.Component, end *journal.Record) Term
 		Note:    view.EndNote{Stop: open.stopBy}, CauseBy: open.causeBy,
 		period: view.Period{Since: open.Since, Until: open.StoppedAt()}, isIdle: g.Policy.Election == policy.Managed && !open.Confirmed,
 	}
+	if o.isAbandoned = open.isAbandoned; o.isAbandoned {
+		o.silentSince = c.LastSilence(o.period)
+	}
 	if open.Yield != nil {
+		o.toldAt, o.ignoredAfter = open.Yield.Since, g.IgnoredAfter(open.Candidate)
 		o.yield = words.Ending{Yield: YieldCause(open.Term), YieldReason: open.Yield.Reason}
 	}
 	if open.HasLapsed() {

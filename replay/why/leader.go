@@ -121,6 +121,7 @@ func (b *answerBuilder) isObserved() bool {
 func (b *answerBuilder) addEnding(topic string, o *tracker.Outline) {
 	term := o.Term(b.tracker.Find)
 	ending := term.Ending
+	ending.IsUnfollowed = b.tracker.IsUnfollowed(&term, b.AsOf)
 	if !b.wasDelayedBy(tracker.Unavailable) && b.tracker.WasStoppedByOutage(&term) { // otherwise the delay names it
 		ending.FoundReason = "journald itself was unavailable"
 	}
@@ -138,7 +139,8 @@ func (b *answerBuilder) addEnding(topic string, o *tracker.Outline) {
 		did += " at " + words.Time(term.Until)
 	}
 	text := term.Candidate + " " + did + words.Because(why) + "."
-	if why == "" && b.Cause.Kind == words.Failover && (b.Cause.Name != "lost" || !b.wasDelayedBy(tracker.Unavailable)) {
+	hasFailed := term.Ending.Cause().Kind == words.Failover
+	if why == "" && hasFailed && (b.Cause.Name != "lost" || !b.wasDelayedBy(tracker.Unavailable)) {
 		text += " The cause is not known."
 	}
 	if ending.Incident != "" {

@@ -17,6 +17,7 @@ func (x *Index) Failovers(r Range, limit int, selects func(group, component stri
 	defer x.mu.RUnlock()
 	for key, l := range x.lanes {
 		var successor string
+		endings := x.endingsOf(key)
 		for i := len(l.terms) - 1; i >= 0 && !r.startsAfter(l.terms[i].ended); i-- {
 			t := &l.terms[i]
 			f := api.Failover{Group: key.group, Component: key.component, Time: t.ended.time(), Previous: t.candidate.Value(), Leader: successor}
@@ -28,7 +29,7 @@ func (x *Index) Failovers(r Range, limit int, selects func(group, component stri
 			if place == limit || end.unixNanos == 0 || !r.overlaps(end, end) {
 				continue
 			}
-			if cause := t.toAPI().Cause; cause != nil && cause.Kind == words.Failover && selects(key.group, key.component) {
+			if cause := t.toAPI(endings.of(t)).Cause; cause != nil && cause.Kind == words.Failover && selects(key.group, key.component) {
 				f.Cause = *cause
 				newest = slices.Insert(newest[:min(len(newest), limit-1)], place, f)
 			}

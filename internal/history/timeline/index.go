@@ -148,6 +148,7 @@ func New(v *view.View, limit int) *Index {
 			}
 			if c.Term != nil {
 				l.terms = []term{newTerm(new(l.track.OpenTerm(g, c)))}
+				l.terms[0].leaderlessAfter = time.Duration(g.Policy.LeaderlessAfter)
 			}
 			x.updateTargets(l, g, c)
 		}

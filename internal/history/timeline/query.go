@@ -60,6 +60,7 @@ func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 	}
 
 	out.HadLeaderBeforeRange = r.startsAfter(l.firstGrant)
+	endings := x.endingsOf(componentKey{out.Group, out.Component})
 	for _, t := range slices.Backward(l.terms) {
 		if !r.overlaps(t.granted, t.ended) {
 			continue
@@ -68,7 +69,7 @@ func (x *Index) FillLane(out *api.ComponentTimeline, r Range) int {
 			out.HasOlderTerms = true
 			break
 		}
-		out.Terms = append(out.Terms, t.toAPI())
+		out.Terms = append(out.Terms, t.toAPI(endings.of(&t)))
 	}
 
 	out.Gaps = l.gapsIn(r)
@@ -97,7 +98,7 @@ func (l *lane) gapsIn(r Range) (gaps []api.TimelineGap) {
 	return gaps
 }
 
-func (t *term) toAPI() api.TimelineTerm {
+func (t *term) toAPI(e tracker.Ending) api.TimelineTerm {
 	out := api.TimelineTerm{
 		Epoch:       t.granted.sequence,
 		Candidate:   t.candidate.Value(),
@@ -105,7 +106,7 @@ func (t *term) toAPI() api.TimelineTerm {
 		Confirmed:   t.confirmed.isSet(),
 		ConfirmedAt: t.confirmed.time(),
 	}
-	if e := t.ending.Value(); e.IsOver && t.ended.unixNanos != 0 {
+	if e.IsOver && t.ended.unixNanos != 0 {
 		out.Ended, out.EndSequence, out.Cause = t.ended.time(), t.ended.sequence, new(e.Cause())
 		out.Reason, out.Ending = cmp.Or(e.Reason, out.Cause.Name), out.Cause.Says
 	}

@@ -59,10 +59,7 @@ func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present
 		return false
 	}
 
-	var group *tracker.Track
-	if g := x.lanes[componentKey{out.Group, ""}]; g != nil {
-		group = &g.track
-	}
+	endings := x.endingsOf(componentKey{out.Group, out.Component})
 	periods := l.track.All(math.MaxInt64, present)
 	born := l.born.unixNanos
 	if len(periods) > 0 { // a first record may tell of the past
@@ -71,13 +68,13 @@ func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present
 	if born > r.Until {
 		return false
 	}
-	window := l.track.Window(tracker.Interval{Since: max(r.Since, born), Until: r.Until}, group, present)
+	window := l.track.Window(tracker.Interval{Since: max(r.Since, born), Until: r.Until}, endings.group, present)
 	f := window.Sum(periods)
 	out.Unhealthy = l.track.UnhealthyIn(&window, periods).Seconds()
 	out.Availability = api.Availability(f.Led, f.Downtime)
 	out.Led, out.Downtime, out.Unobserved = f.Led.Seconds(), f.Downtime.Seconds(), f.Unknown.Seconds()
 	out.Outages, out.LongestOutage, out.LongestOutageSince = f.Outages, f.Longest.Length().Seconds(), tracker.Time(f.Longest.Since)
-	l.countCauses(out, r)
+	l.countCauses(out, r, endings)
 	out.NeverStarted = l.isJob && !l.firstGrant.isSet()
 	return f != tracker.Figures{} || len(out.Causes) > 0 || out.NeverStarted
 }
@@ -86,14 +83,14 @@ func (x *Index) fillReport(out *api.ComponentReport, r tracker.Interval, present
 const maxIncidents = 100
 
 // countCauses counts the terms whose holders have stopped in a range.
-func (l *lane) countCauses(out *api.ComponentReport, r tracker.Interval) {
+func (l *lane) countCauses(out *api.ComponentReport, r tracker.Interval, endings *endings) {
 	counts := map[api.CauseCount]int{}
 	for i := range l.terms {
 		t := &l.terms[i]
 		if t.ended.unixNanos <= r.Since || t.ended.unixNanos > r.Until {
 			continue
 		}
-		e := t.ending.Value()
+		e := endings.of(t)
 		if e.IsUnmeasured {
 			out.Unmeasured++
 		}

@@ -2,11 +2,14 @@ package timeline
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"time"
 	"unique"
 
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -16,6 +19,7 @@ type term struct {
 	granted, confirmed, ended journalPoint
 	candidate                 internedString
 	ending                    unique.Handle[tracker.Ending] // few combinations occur, so terms share them
+	leaderlessAfter           time.Duration                 // by the policy at its end
 	isLate                    bool
 	isRun                     bool // of a job
 }
@@ -28,10 +32,57 @@ func newTerm(t *tracker.Term) term {
 }
 
 // update takes the newest facts of a term that was open.
-func (t *term) update(from *tracker.Term, c *view.Component) {
+func (t *term) update(from *tracker.Term, g *view.Group, c *view.Component) {
 	isRun := t.isRun || (c.IsJob() && from.ConfirmedBy != 0)
 	*t = newTerm(from)
-	t.isRun = isRun
+	t.isRun, t.leaderlessAfter = isRun, time.Duration(g.Policy.LeaderlessAfter)
+}
+
+// endings completes the endings of a lane's terms with the gaps that have followed them.
+type endings struct {
+	lane   *lane
+	group  *tracker.Track // may be nil
+	until  int64
+	window *tracker.Window // nil until a term needs it, like periods
+	all    []tracker.Period
+}
+
+// endingsOf needs x.mu.
+func (x *Index) endingsOf(key componentKey) *endings {
+	e := &endings{lane: x.lanes[key], until: x.end.unixNanos}
+	if g := x.lanes[componentKey{key.group, ""}]; g != nil {
+		e.group = &g.track
+	}
+	return e
+}
+
+func (e *endings) of(t *term) tracker.Ending {
+	ending := t.ending.Value()
+	if !ending.IsOver || !t.confirmed.isSet() || t.leaderlessAfter == 0 || ending.Cause().Kind != words.Handover {
+		return ending
+	}
+	if e.window == nil {
+		e.window = new(e.lane.track.Window(tracker.Interval{Until: e.until}, e.group, tracker.Present{}))
+		e.all = e.lane.track.All(math.MaxInt64, tracker.Present{})
+	}
+	ending.IsUnfollowed = e.window.DowntimeFrom(t.ended.unixNanos, e.all) >= t.leaderlessAfter
+	return ending
+}
+
+// Unfollowed returns the epochs of a component's leaders that have stepped down without a successor, as it was known at a time.
+func (x *Index) Unfollowed(group, component string, at time.Time) map[uint64]bool {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	epochs, e := map[uint64]bool{}, x.endingsOf(componentKey{group, component})
+	if e.until = min(e.until, tracker.Nanos(at)); e.lane == nil {
+		return nil
+	}
+	for i := range e.lane.terms {
+		if t := &e.lane.terms[i]; e.of(t).IsUnfollowed {
+			epochs[t.granted.sequence] = true
+		}
+	}
+	return epochs
 }
 
 func shortEnding(e tracker.Ending) unique.Handle[tracker.Ending] {
@@ -72,7 +123,7 @@ func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
 	l.born, l.isJob = cmp.Or(l.born, x.end), c.IsJob() && !c.HasEnded()
 	change := l.track.Update(s, c)
 	if change.Ended != nil {
-		l.openTerm().update(change.Ended, c)
+		l.openTerm().update(change.Ended, s.Group, c)
 	}
 	if change.Began {
 		l.terms = append(l.terms, term{})
@@ -81,7 +132,7 @@ func (x *Index) follow(l *lane, s *tracker.Step, c *view.Component) {
 	case *journal.Push, *journal.Health: // most records are of these kinds, which change no term
 	default:
 		if c.Term != nil {
-			l.openTerm().update(new(l.track.OpenTerm(s.Group, c)), c)
+			l.openTerm().update(new(l.track.OpenTerm(s.Group, c)), s.Group, c)
 			l.firstGrant = cmp.Or(l.firstGrant, l.openTerm().granted)
 		}
 	}
