@@ -127,6 +127,7 @@ const (
 	kindRepaired    = "repaired"     // a target is correct again
 	kindDrift       = "drift"        // another writer changed a target
 	kindUnpublished = "unpublished"  // a lock is held, but no leader is shown
+	kindSeen        = "seen"         // a service has reported what an object shows
 	kindObserverGap = "observer-gap" // changes may have been missed
 
 	kindYield        = "yield"   // the leader was told to step down
@@ -143,7 +144,7 @@ func EntryKinds() []string {
 		Gap, Unconfirmed, Unobserved, kindOverlap, kindOverlapEnded,
 		kindRetry, kindReady, kindReleased, kindWithdrawn,
 		kindPublished, kindPushFailed, kindRepaired, kindDrift,
-		kindUnpublished, kindAnomaly, kindObserverGap,
+		kindUnpublished, kindSeen, kindAnomaly, kindObserverGap,
 		kindJoined, kindLeft, kindHealthRun, kindSilent,
 		kindYield, kindHold, kindAlert, kindAlertCleared,
 		kindOrder, kindRefused, kindTakeover, kindIgnored,

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 func TestWatchEventsKeepsToRange(t *testing.T) {
@@ -57,4 +59,19 @@ func TestWatchEventsKeepsToRange(t *testing.T) {
 			require.Zero(t, r.code, r.err)
 		})
 	}
+}
+
+// A service sees that its own object, which is no target, has lost the leader, as in FLINK-40114.
+func TestAServicesWatchIsShown(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := serve(t)
+		s.reportLeader("a")
+		s.must("publish", "watch", "shop/web", "target=own", "revision=10", `entry:={"session":"a","address":"http://a"}`)
+		s.must("publish", "watch", "shop/web", "target=own", "revision=11", "entry:=null", "holder=a")
+		s.must("publish", "watch", "shop/web", "--source", "observer/zk", "target=zk", "entry:=null")
+		story := strings.Join(strings.Fields(s.must("replay", "shop/web")), " ")
+		require.Regexp(t, `reports that own shows http://a .* reports that own shows no leader, and that a holds its lock`, story)
+		require.NotContains(t, story, "zk shows", "an observer's look at a lock is no news")
+		require.Regexp(t, `(?s)target=own entry=http://a.*target=own entry=none`, s.must("get", "events", "shop/web"))
+	})
 }

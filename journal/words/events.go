@@ -153,7 +153,7 @@ func observation(d *journal.Watch, holder string) string {
 	case d.Entry == nil:
 		return d.Target + " shows no leader"
 	}
-	return d.Target + " shows " + cmp.Or(d.Entry.Address, d.Entry.Candidate)
+	return d.Target + " shows " + cmp.Or(d.Entry.Address, d.Entry.Candidate, d.Entry.Session, "an empty entry")
 }
 
 func takeover(d *journal.Takeover) string {

@@ -149,6 +149,9 @@ func summarizeRecord(r *api.Record) (about, summary string) {
 		return r.Subject, "-"
 	}
 
+	if entry, isWatch := event.Data["entry"]; isWatch && event.Data["gap"] != true {
+		event.Data["entry"] = summarizeEntry(entry)
+	}
 	var members []string
 	for _, key := range summaryMembers() {
 		switch value := event.Data[key].(type) {
@@ -165,11 +168,25 @@ func summarizeRecord(r *api.Record) (about, summary string) {
 	return event.Subject, cli.OrDash(strings.Join(members, " "))
 }
 
+// summarizeEntry names the leader that a watch event has seen.
+func summarizeEntry(entry any) string {
+	fields, isShown := entry.(map[string]any)
+	if !isShown {
+		return "none"
+	}
+	for _, key := range []string{"address", "candidate", "session"} {
+		if text, _ := fields[key].(string); text != "" {
+			return text
+		}
+	}
+	return "{}"
+}
+
 // summaryMembers returns the fields of an event's data that appear in its
 // summary, in display order.
 func summaryMembers() []string {
 	return []string{
-		"candidate", "session", "to", "address", "ready", "target", "outcome", "name",
+		"candidate", "session", "to", "address", "ready", "target", "entry", "holder", "outcome", "name",
 		"instance", "check", "status", "treeSize", "rootHash", "reason", "error",
 	}
 }

@@ -15,7 +15,10 @@ func TestSummarizeRecord(t *testing.T) {
 		"session=S1 ready=false reason=starting":     `{"session":"S1","ready":false,"reason":"starting"}`,
 		"session=S1 to=jm-2 reason=drain":            `{"session":"S1","to":"jm-2","reason":"drain"}`,
 		"candidate=a check=disk status=fail reason=": `{"candidate":"a","check":"disk","status":"fail","reason":"full","run":7}`,
-		"-": `{"components":["web"]}`,
+		"target=cm entry=jm-1:80":                    `{"target":"cm","revision":10,"entry":{"session":"S1","address":"jm-1:80"}}`,
+		"target=cm entry=none holder=jm-1":           `{"target":"cm","revision":11,"entry":null,"holder":"jm-1"}`,
+		"target=cm reason=timeout":                   `{"target":"cm","entry":null,"gap":true,"reason":"timeout"}`,
+		"-":                                          `{"components":["web"]}`,
 	} {
 		about, what := summarizeRecord(&api.Record{Event: []byte(`{"subject":"g/web","data":` + data + `}`)})
 		require.Equal(t, "g/web", about)
