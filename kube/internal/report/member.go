@@ -93,7 +93,7 @@ func (m *member) remove(ctx context.Context, r *Reporter, hasStopped bool, failu
 			m.sayFarewell(ctx, r.farewell(hasStopped, failure))
 		}
 		if len(m.reporters) == 0 || len(r.config.Checks) > 0 { // only a new incarnation sheds a check
-			m.known = membership{incarnation: newID()}
+			m.beginIncarnation()
 		}
 	})
 }

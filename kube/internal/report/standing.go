@@ -103,9 +103,20 @@ func (m *member) apply(s *standing) (agrees bool) {
 	return agrees
 }
 
+// beginIncarnation has the terms reported again, since journald takes a new incarnation for a process that has lost them.
+func (m *member) beginIncarnation() {
+	m.known = membership{incarnation: newID()}
+	for _, r := range m.reporters {
+		if r.known.granted != 0 && r.config.IsHeld() {
+			r.known.granted, r.known.repeatedAt = 0, time.Now()
+		}
+	}
+}
+
 // startOver gives the process a new name, and also each term that the journal lacks.
 func (m *member) startOver() {
-	m.known, m.patience = membership{incarnation: newID()}, min(2*m.patience, maxPatience)
+	m.beginIncarnation()
+	m.patience = min(2*m.patience, maxPatience)
 	for _, r := range m.reporters {
 		if r.known.isShown {
 			continue
