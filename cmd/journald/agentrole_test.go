@@ -162,6 +162,16 @@ func TestAgentReportsARole(t *testing.T) {
 			r.play("wait 2s")
 			r.shows("a: down")
 		},
+		"a new agent whose program no longer leads ends no page": func(t *testing.T, r *registry, a, _ *electing) {
+			a.stopAgent()
+			a.says("stands by")
+			r.play("wait 100s")
+			r.shows("a: unknown LeaderSilent")
+			a.startAgent()
+			r.play("wait 5s")
+			r.shows("a: down LeaderSilent")
+			require.Regexp(t, `(?s)alert .*revoke .*health `, r.try("root get events shop").out, "the revoke precedes the signs of life")
+		},
 		"a new agent that gets no answer ends nothing": func(_ *testing.T, r *registry, a, _ *electing) {
 			a.stopAgent()
 			a.says("fails")

@@ -65,6 +65,9 @@ func (all reports) serve(ctx context.Context) error {
 	if err := all.begin(ctx); err != nil {
 		return err
 	}
+	if err := all.endSilentTerms(ctx); err != nil {
+		return err
+	}
 	if err := all.takeTurn(ctx); err != nil {
 		return err
 	}
@@ -176,11 +179,13 @@ func (r *report) catchUp(ctx context.Context) error {
 	return r.look()
 }
 
+// isRecent is false for a request that is so old that it would revive a process which has gone silent since.
+func (r *report) isRecent() bool { return r.last.peeked != 0 && r.cursorAge() < r.policy.staleAfter }
+
 // takeTurn joins if need be, and sets isNewest if the request counts.
 func (all reports) takeTurn(ctx context.Context) error {
 	r := all[0]
-	// An older request would revive a process that has gone silent since.
-	isRecent := r.last.peeked != 0 && r.cursorAge() < r.policy.staleAfter
+	isRecent := r.isRecent()
 	if r.isMember && isRecent {
 		key, err := r.beat(ctx, r.last.peeked-1)
 		if err == nil && !r.isNewest && key.Incarnation == r.holder && key.Until == 0 && key.Run != 0 && key.Run < r.request.Serial {

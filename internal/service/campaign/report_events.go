@@ -79,6 +79,24 @@ func (all reports) record(ctx context.Context) (refusal error) {
 	return refusal
 }
 
+// endSilentTerms revokes the silent terms that the caller has let go. That precedes its heartbeat, which
+// would vouch for them and end their pages. No report has counted during the silence, so a recent one is news.
+func (all reports) endSilentTerms(ctx context.Context) error {
+	var events []journal.Event
+	for _, r := range all {
+		if f := r.facts(); r.isSilent && f.hasLetGo() && r.last.told == r.term.Epoch && all[0].isRecent() {
+			events, r.done = append(events, r.event(f.revocation(f.whyLetGo()))), stepLetGo
+		}
+	}
+	if len(events) == 0 {
+		return nil
+	}
+	if _, err := all[0].submitAll(ctx, events); err != nil {
+		return err
+	}
+	return all.look()
+}
+
 // reportTwins has one wait for all locks. Those that it leaves out come first in the next request.
 func (all reports) reportTwins(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, decisionWait)
