@@ -173,3 +173,14 @@ func TestOnYieldIsRetried(t *testing.T) {
 		require.NoError(t, a.err)
 	})
 }
+
+// Only a candidate beside another process may speak for a term that it finds open (rule Restart).
+func TestOnlyAnAgentJoinsAsOne(t *testing.T) {
+	for _, isAgent := range []bool{true, false} {
+		own := map[string]string{journal.HostLabel: "h"}
+		c := Config{OtherProcess: isAgent, Labels: own}
+		c.setDefaults()
+		require.Equal(t, isAgent, c.joinData().IsOfAgent())
+		require.Len(t, own, 1, "the caller's labels stay as they are")
+	}
+}

@@ -116,7 +116,7 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 		}
 	}
 	for _, c := range g.Components {
-		if t := c.Term; t != nil && (g.Policy.Election == policy.Managed || t.IsRepeated()) {
+		if t := c.Term; t != nil && (g.Policy.Election == policy.Managed || needsOwnLease(t)) {
 			l.reporterLease(g, t)
 		}
 		l.awaitSigns(g, c)
@@ -326,7 +326,7 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 // holds a term.
 func (l *leaseTracker) mustTrack(g *view.Group, lease *candidateLease) bool {
 	return hasJoined(g, lease.holder.Candidate, lease.holder.Incarnation) ||
-		l.newestEpoch(lease) != 0 || repeatsGrant(g, lease.holder)
+		l.newestEpoch(lease) != 0 || reportsTerm(g, lease.holder)
 }
 
 // drop stops tracking a lease.

@@ -129,7 +129,9 @@ func (c *Core) deservesItsAddress(w *withdrawal) bool {
 func (c *Core) lastSignOf(g *view.Group, t *view.Term) (heard uint64) {
 	if k := g.Candidates[t.Candidate]; k != nil && t.Stopped == 0 {
 		heartbeat, _ := c.leases.lastHeartbeat(g.Reporter(t))
-		heard = max(heartbeat, k.Spoke)
+		if heard = heartbeat; !t.IsOfFormerProcess() {
+			heard = max(heard, k.Spoke)
+		}
 	}
 	if t.Notes != nil {
 		heard = max(heard, t.Notes.RepeatedBy)

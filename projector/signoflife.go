@@ -66,8 +66,13 @@ func (l *leaseTracker) noteReport(r *journal.Record, result view.Result) {
 	}
 }
 
-func repeatsGrant(g *view.Group, h view.Holder) bool {
-	return slices.ContainsFunc(g.LedBy(h.Candidate), func(c *view.Component) bool { return c.Term.IsRepeated() && g.Reporter(c.Term) == h })
+// needsOwnLease reports whether the signs of life of an external term may be those of a process that is no member.
+func needsOwnLease(t *view.Term) bool { return t.IsRepeated() || t.IsOfFormerProcess() }
+
+func reportsTerm(g *view.Group, h view.Holder) bool {
+	return slices.ContainsFunc(g.LedBy(h.Candidate), func(c *view.Component) bool {
+		return needsOwnLease(c.Term) && g.Reporter(c.Term) == h
+	})
 }
 
 // awaitSigns marks the processes whose next heartbeat ends a silence in a component or, if that

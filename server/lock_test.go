@@ -355,6 +355,12 @@ func TestLockStories(t *testing.T) {
 			reportFor(20*time.Second, s.a, s.b)
 			require.Empty(t, s.b.ask().Reason)
 		},
+		"a restart with the same session ends the page of a silent term": func(_ *testing.T, s *lockStory) {
+			reportFor(lockStaleAfter+5*time.Second, s.b)
+			s.shows("a:1 LeaderSilent")
+			reportFor(2*lockStaleAfter, s.process("a", "2").wins(10), s.b)
+			s.shows("a:2")
+		},
 		"a restart with the same session keeps the term": func(t *testing.T, s *lockStory) {
 			epoch, again := s.a.ask().Epoch, s.process("a", "2").wins(10)
 			require.Equal(t, epoch, again.ask().Epoch)

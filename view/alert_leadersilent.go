@@ -38,6 +38,10 @@ func (d *decider) raiseLeaderSilentAlert() {
 }
 
 func (d *decider) describeSilentLeader(since time.Time) string {
+	if d.group.isClaimedByNobody(d.component) {
+		return fmt.Sprintf("%s%s; its former process has shown no sign of life since %s; %s",
+			d.component.Term.Candidate, hasRestarted, formatTime(since), d.nextSteps())
+	}
 	return fmt.Sprintf("%s has shown no sign of life since %s, and nobody else is known to lead; %s",
 		d.component.Term.Candidate, formatTime(since), d.nextSteps())
 }

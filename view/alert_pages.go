@@ -77,6 +77,8 @@ func (d *decider) hasRecovered(raised uint64) bool {
 		return !g.has(feature.PassiveAlerts) && g.mayResume(c)
 	case !g.isLed(c):
 		return d.needsNoAgent()
+	case g.isClaimedByNobody(c):
+		return false
 	}
 	return !d.isLeaderSilent() && d.isLeaderHealthy() && d.hasPassedTrial() && (raised == 0 || !d.isLeaderUnheard())
 }
@@ -113,6 +115,8 @@ func (d *decider) describePage() string {
 		return d.describeSilentLeader(c.OpenInterruption().Since)
 	case !g.UnobservedSince(c).IsZero():
 		return "no recovery was seen, and the leader is not known since " + formatTime(g.UnobservedSince(c)) + "; see `journald status`"
+	case isLed && g.isClaimedByNobody(c):
+		return t.Candidate + hasRestarted + "; see " + suggest("journald describe", d.subject())
 	case (isLed || c.handoverState().Illness.lasts()) && t != nil && d.failsAgain():
 		return d.describeUnhealthyLeader()
 	case isLed && !looping.IsZero():

@@ -120,6 +120,9 @@ func (w dateWalk) term(t *Term) {
 		w.in("Notes.RecordedAt").time(&n.RecordedAt)
 		w.in("Notes.UnfitSince").time(&n.UnfitSince)
 		w.in("Notes.RestartedAt").time(&n.RestartedAt)
+		if n.Former != nil {
+			w.in("Notes.Former.Reported").time(&n.Former.Reported)
+		}
 		if n.Wait != nil {
 			w.in("Notes.Wait.Since").stamp(&n.Wait.Since)
 		}

@@ -282,6 +282,9 @@ func (g *Group) mayLead(c *Component, k *Candidate) bool {
 // HolderLeft returns the sequence of the record with which the leader of an
 // open term has left the group, or 0.
 func (g *Group) HolderLeft(t *Term) uint64 {
+	if former := g.formerProcessOf(t); former != nil {
+		return former.Left
+	}
 	if g.haveAllJoined() {
 		return 0
 	}

@@ -80,6 +80,8 @@ type TermNotes struct {
 	IsRepeated bool   `json:"repeated,omitzero"`
 	// SilencedBy is the sequence of the record that has found the holder silent, until it is heard again.
 	SilencedBy uint64 `json:"silencedBy,omitzero"`
+	// Former is set while the term is not that of the holder's newest process (rule Restart).
+	Former *formerProcess `json:"former,omitzero"`
 	// RestartedAt is the join of the holder's newest process, if that came while it was kept in bad health.
 	RestartedAt time.Time `json:"restartedAt,omitzero"`
 
@@ -199,27 +201,15 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 		led = slices.SortedFunc(slices.Values(led), func(a, b *Component) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	}
 	for _, c := range led {
+		if f.group.formerProcessOf(c.Term) != nil {
+			continue
+		}
 		f.stopWork(c, f.occurredAt)
 		if c.Term.Incarnation == k.Incarnation {
 			f.noteStopReason(c, reason)
 		}
 		if f.group.has(feature.Downtime) && c.vacancy().End == "" && c.vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
 			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, IsWanted: c.vacancy().IsWanted}
-		}
-	}
-}
-
-// resumeTermsAfterLeave handles the join of a candidate that has left with open
-// terms. In an external election it may still hold them, unless their lock has lapsed.
-func (f *recordApplier) resumeTermsAfterLeave(k *Candidate) {
-	if f.group.Policy.Election == policy.Managed && f.group.has(feature.FinalLeave) {
-		return
-	}
-	for _, c := range f.group.index.componentsLedBy(k.Name) {
-		lock := c.observedLock()
-		hasLostLock := f.group.has(feature.FinalLeave) && lock != nil && lock.LapsedAt.After(c.Term.Since)
-		if k.Left != 0 && !c.Term.Released && !c.Term.HasLapsed() && !hasLostLock {
-			f.resumeWork(c)
 		}
 	}
 }

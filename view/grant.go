@@ -123,8 +123,10 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 		return f.applyRuling(d, n, ruling{})
 	case isOpen:
 		if isNews && d.Candidate == c.Term.Candidate {
-			f.noteRepeatedGrant(earlier)
-			f.renewClaim(n, earlier)
+			isResumed := f.noteRepeatedGrant(earlier)
+			if f.renewClaim(n, earlier); isResumed {
+				return f.appliedResult() // only an applied record ends a gap
+			}
 		}
 		return f.rejectOpenSession()
 	case !isNews, earlier == nil && ended != nil && ended.hadTerm():

@@ -133,7 +133,7 @@ func (k *Candidate) holderKey(g *Group) Holder {
 func (d *decider) isLeaseEnded() bool {
 	t := d.component.Term
 	e, ok := d.liveness.Ended[t.holderKey(d.group)]
-	return ok && t.Epoch <= e.Sequence
+	return ok && t.Epoch <= e.Sequence && d.group.Policy.Election == policy.Managed
 }
 
 // leaseExpiredSince returns the time at which the lease of the open term
@@ -152,7 +152,7 @@ func (d *decider) leaseExpiredSince() time.Time {
 // The heartbeats of a fenced holder are those of a standby.
 func (d *decider) holdsLease() bool {
 	t := d.component.Term
-	return d.leaseExpiredSince().IsZero() && (d.liveness.IsFenced == nil || !d.liveness.IsFenced(t.holderKey(d.group), t.Epoch))
+	return d.leaseExpiredSince().IsZero() && (d.liveness.IsFenced == nil || !d.liveness.IsFenced(d.group.Reporter(t), t.Epoch))
 }
 
 // isLeaseRenewed reports whether the holder is known to renew its lease. A takeover gives every holder a new one, so that

@@ -134,7 +134,8 @@ func TestOnlyAReceivedHeartbeatEndsAPage(t *testing.T) {
 }
 
 func TestNoTimerEndsThePageOfAnUnheardLeader(t *testing.T) {
-	s := playScript(t, "policy; "+aReports+"health a fail; decide; wait 30s; decide; join a incarnation=i2 heartbeats=true; wait 90s")
+	s := playScript(t, "policy; "+aReports+"health a fail; decide; wait 30s; decide; "+
+		"join a incarnation=i2 heartbeats=true; grant a S1; wait 90s")
 	s.Live.IsUnheard = func(view.Holder) bool { return true }
 	require.Equal(t, "led YieldBlocked", s.state(t), "it has no checks any more, since it is dead")
 	s.Live.IsUnheard = nil

@@ -114,7 +114,7 @@ func TestLateGrantCoversNoLapsedLock(t *testing.T) {
 	}
 }
 
-// A restarted service joins before the observer has revoked its old term (rule Leave).
+// A restarted agent joins before the observer has revoked its old term (rule Leave).
 func TestJoinResumesNoWorkUnderALapsedLock(t *testing.T) {
 	for lapsedFor, resumes := range map[time.Duration]bool{10 * time.Second: false, 30 * time.Second: true} {
 		l := newVacantLock(t)
@@ -123,7 +123,8 @@ func TestJoinResumesNoWorkUnderALapsedLock(t *testing.T) {
 		l.add("candidate/b", 0, &journal.Leave{Candidate: "b", Incarnation: "1"})
 		l.now = l.now.Add(20 * time.Second)
 		l.add("observer/kubernetes", lapsedFor, &journal.Watch{Target: "kubernetes", Vacant: journal.EndLapsed})
-		l.add("candidate/b", 0, &journal.Join{Candidate: "b", Incarnation: "2", Components: []string{"lock"}})
+		agent := map[string]string{journal.AgentLabel: "true"}
+		l.add("candidate/b", 0, &journal.Join{Candidate: "b", Incarnation: "2", Components: []string{"lock"}, Labels: agent})
 		require.Equal(t, resumes, l.Group("g").Components["lock"].Term.StoppedAt().IsZero(), lapsedFor)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -58,7 +59,7 @@ func (d *decider) wasHeardSince(h Holder, sequence uint64) bool {
 	}
 	heartbeat, _ := d.liveness.lastHeartbeat(h)
 	return heartbeat >= sequence || slices.ContainsFunc(d.group.LedBy(h.Candidate), func(c *Component) bool {
-		return c.Term.notes().RepeatedBy > sequence
+		return c.Term.notes().RepeatedBy > sequence && (!d.group.has(feature.Restarts) || d.group.Reporter(c.Term) == h)
 	})
 }
 

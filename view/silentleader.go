@@ -28,9 +28,12 @@ func (c *Component) IsSilent() bool {
 	return i != nil && i.Observer == silenceObserver
 }
 
-// Reporter returns the process whose signs of life count for an open term. In an external election
-// that is the holder's newest one, since an agent may be restarted beside a service that keeps its lock.
+// Reporter returns the process whose signs of life count for an open term. In an external
+// election that is the holder's newest one, unless the term has stayed with a former one (rule Restart).
 func (g *Group) Reporter(t *Term) Holder {
+	if former := g.formerProcessOf(t); former != nil {
+		return Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: former.Incarnation}
+	}
 	if k := g.Candidates[t.Candidate]; k != nil && g.Policy.Election != policy.Managed {
 		return k.holderKey(g)
 	}
@@ -41,19 +44,22 @@ func (g *Group) Reporter(t *Term) Holder {
 func (t *Term) IsRepeated() bool { return t.notes().IsRepeated }
 
 // noteRepeatedGrant is called for a new report of the open term. A retry soon after the first one
-// promises no further reports, and neither do reports that are too rare for the policy.
-func (f *recordApplier) noteRepeatedGrant(earlier *claim) {
+// promises no further reports. Neither do reports that are too rare for the policy, nor the one after a restart.
+func (f *recordApplier) noteRepeatedGrant(earlier *claim) (isResumed bool) {
 	if !f.group.has(feature.SignsOfLife) {
-		return
+		return false
 	}
 	t, now, limit := f.component.Term, f.view.time, time.Duration(f.group.Policy.Health.StaleAfter)
 	t.mutableNotes().RepeatedBy = f.record.Sequence
-	if earlier != nil && now.Sub(earlier.Heard.time()) < limit && now.Sub(t.recordedAt()) >= limit/10 {
+	if k := f.group.Candidates[t.Candidate]; t.IsOfFormerProcess() && k != nil && k.Joined != 0 {
+		isResumed = f.takeOverTerm(f.component, k)
+	} else if earlier != nil && now.Sub(earlier.Heard.time()) < limit && now.Sub(t.recordedAt()) >= limit/10 {
 		t.Notes.IsRepeated = true
 	}
 	if f.group.areObserversSilent() {
 		f.view.queue.add(f.group, nil)
 	}
+	return isResumed
 }
 
 func (t *Term) recordedAt() time.Time { return maxTime(t.Since, t.notes().RecordedAt) }
@@ -62,6 +68,10 @@ func (t *Term) recordedAt() time.Time { return maxTime(t.Since, t.notes().Record
 func (g *Group) expectsSigns(t *Term, live Liveness) bool {
 	if g.Policy.Election == policy.Managed || t.IsRepeated() {
 		return true
+	}
+	if former := t.notes().Former; former != nil {
+		_, hadHeartbeats := live.lastHeartbeat(g.Reporter(t))
+		return hadHeartbeats || former.PromisedSigns
 	}
 	k := g.Candidates[t.Candidate]
 	return k != nil && k.Joined != 0 && g.promisesSigns(k, live)
@@ -124,7 +134,9 @@ func (g *Group) lastRecordedSign(c *Component) time.Time {
 	if report := c.Evidence.claimOf(t.Session); report != nil {
 		at = maxTime(at, report.Heard.time())
 	}
-	if k := g.Candidates[t.Candidate]; k != nil && k.holderKey(g) == g.Reporter(t) {
+	if former := g.formerProcessOf(t); former != nil {
+		at = maxTime(at, former.Reported)
+	} else if k := g.Candidates[t.Candidate]; k != nil && k.holderKey(g) == g.Reporter(t) {
 		at = maxTime(at, k.Reported)
 	}
 	return at.UTC()
@@ -132,7 +144,10 @@ func (g *Group) lastRecordedSign(c *Component) time.Time {
 
 // LastRepeat returns the time of a leader's last grant if repeated grants are its only signs of life, and otherwise zero.
 func (g *Group) LastRepeat(c *Component) time.Time {
-	if !g.has(feature.Availability) || !c.Term.IsRepeated() || g.Candidates[c.Term.Candidate] != nil {
+	if !g.has(feature.Availability) || !c.Term.IsRepeated() {
+		return time.Time{}
+	}
+	if former := g.formerProcessOf(c.Term); g.Candidates[c.Term.Candidate] != nil && (former == nil || former.Incarnation != "") {
 		return time.Time{}
 	}
 	return g.lastRecordedSign(c)
@@ -188,7 +203,7 @@ func (d *decider) signBeforeListening() time.Time {
 	}
 	sign := g.LastRepeat(d.component)
 	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
-		sign = live.Proven(k.holderKey(g))
+		sign = live.Proven(g.Reporter(d.component.Term))
 	}
 	last := maxTime(sign, g.lastRecordedSign(d.component))
 	if past := d.component.handoverState().Interruptions; len(past) > 0 && past[len(past)-1].Observer == silenceObserver {

@@ -21,7 +21,7 @@ func TestYieldRules(t *testing.T) {
 	const (
 		excludedWins = "policy; " + healthyPair + "join c; exclude a; grant a S1; confirm; "
 		blocked      = aLeads + "health b fail; health a fail; decide; wait 30s; decide; "
-		restarted    = blocked + "join a incarnation=i2; "
+		restarted    = blocked + "join a incarnation=i2; grant a S1; "
 		silenceFails = "policy health.silentLeader=yield; "
 		oneYieldUsed = "health a fail; decide; revoke; health a pass; wait 60s; "
 		unfitWins    = "health b fail; grant b S2; confirm; "

@@ -71,6 +71,37 @@ func TestAnswersAboutADeadPublisher(t *testing.T) {
 	})
 }
 
+// Rule Restart. The process is back before or after LeaderSilent, and wins its lock 200 s after its death.
+func TestDowntimeIncludesTheWaitOfARestartedProcess(t *testing.T) {
+	for _, away := range []int{10, 120} {
+		virtual.Run(t, fmt.Sprint(away), func(t *testing.T) {
+			s, run := serve(t), 0
+			live := func(incarnation string, seconds int) {
+				for range seconds / 10 {
+					virtual.Advance(10 * time.Second)
+					run++
+					s.must("publish", "health", "shop", "candidate=a", "incarnation="+incarnation,
+						"check=disk", "status=pass", fmt.Sprint("run=", run))
+				}
+			}
+			s.must("publish", "join", "shop", "candidate=a", "incarnation=first", `components:=["web"]`)
+			s.reportLeader("a")
+			live("first", 60)
+			virtual.Advance(time.Duration(away) * time.Second)
+			s.must("publish", "join", "shop", "candidate=a", "incarnation=second", `components:=["web"]`)
+			live("second", 200-away)
+			require.Contains(t, s.run("check").out, "LeaderSilent of shop/web: a has restarted, and has not reported that it leads")
+
+			s.must("publish", "grant", "shop/web", "candidate=a", "session=2", "follows=*")
+			s.must("publish", "confirm", "shop/web", "candidate=a", "session=2", "address=http://a")
+			live("second", 20)
+			s.must("check")
+			require.Regexp(t, `"downtimeSeconds": (199|200)\b`, s.must("report", "-o", "json"))
+			s.must("verify")
+		})
+	}
+}
+
 func TestForgetAWholeGroup(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		s := serve(t)

@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
@@ -60,6 +61,14 @@ func (s *simulation) lastReport(holder view.Holder) uint64 {
 	return 0
 }
 
+// isFormerProcess reports whether a term has stayed with a replaced process, for which its namesake's reports don't count.
+func (s *simulation) isFormerProcess(holder view.Holder) bool {
+	g := s.view.Group(holder.Group)
+	return slices.ContainsFunc(g.LedBy(holder.Candidate), func(c *view.Component) bool {
+		return c.Term.IsOfFormerProcess() && g.Reporter(c.Term) == holder
+	})
+}
+
 func (s *simulation) endSilence(holder view.Holder) {
 	delete(s.silences, holder)
 	delete(s.liveness.Stale, holder)
@@ -70,7 +79,7 @@ func (s *simulation) endSilence(holder view.Holder) {
 func (s *simulation) markStale() {
 	for holder, silence := range s.silences {
 		switch _, isStale := s.liveness.Stale[holder]; {
-		case s.lastReport(holder) != silence.lastReportSequence:
+		case s.lastReport(holder) != silence.lastReportSequence && !s.isFormerProcess(holder):
 			s.endSilence(holder)
 		case !isStale && !s.staleAt(holder, silence).After(s.now):
 			s.liveness.Stale[holder] = silence.since

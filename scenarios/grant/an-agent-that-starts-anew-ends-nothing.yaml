@@ -8,7 +8,7 @@ steps:
   - confirm: {component: primary, session: S1, address: "node-1:5432"}
   - leave:   {candidate: node-1, reason: upgrade}
   - advance: 5s
-  - join:    {candidate: node-1, incarnation: "2"}
+  - join:    {candidate: node-1, incarnation: "2", labels: {leadership-journal.io/agent: "true"}}
   - health:  {candidate: node-1, incarnation: "2", status: pass}
   - advance: 5m
   - expect:

@@ -1,5 +1,5 @@
 name: sick-leader-dies
-about: Neither the silence nor the restart of a failing leader is a recovery (rule YieldBlocked).
+about: Neither the silence nor the restart of a failing leader's agent is a recovery (rule YieldBlocked).
 policy: {election: external}
 steps:
   - join:    {candidate: a}
@@ -11,7 +11,7 @@ steps:
   - silent:  a
   - advance: 5m
   - expect:  {alerts: [LeaderSilent, YieldBlocked], without: [clear]}
-  - join:    {candidate: a, incarnation: "2"}
+  - join:    {candidate: a, incarnation: "2", labels: {leadership-journal.io/agent: "true"}}
   - advance: 1m
   - expect:  {alerts: [LeaderSilent, YieldBlocked]}
   - health:  {candidate: a, incarnation: "2", status: pass}

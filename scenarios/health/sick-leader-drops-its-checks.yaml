@@ -1,5 +1,5 @@
 name: sick-leader-drops-its-checks
-about: A failing leader is restarted without health checks. Its old failure does not count for ever.
+about: The agent of a failing leader is restarted without health checks. Its old failure does not count for ever.
 policy: {election: external}
 steps:
   - join:    {candidate: a}
@@ -9,7 +9,7 @@ steps:
   - health:  {candidate: a, status: fail}
   - health:  {candidate: a, status: fail}
   - advance: 30s
-  - join:    {candidate: a, incarnation: "2"}
+  - join:    {candidate: a, incarnation: "2", labels: {leadership-journal.io/agent: "true"}}
   - advance: 89s
   - expect:  {alerts: [YieldBlocked]}
   - advance: 1s

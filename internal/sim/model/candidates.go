@@ -129,7 +129,7 @@ func (m *Model) join(d *journal.Join) string {
 	if k.joinSequence == 0 || k.absence.Departed {
 		k.joinedAt = m.now
 	}
-	m.resumeTerms(k)
+	m.passTerms(k, d)
 	switch {
 	case k.incarnation != d.Incarnation:
 		// This is a new process, so the state of the previous one is discarded.
@@ -208,7 +208,7 @@ func (m *Model) leave(d *journal.Leave) string {
 		if t := c.lastEndedTerm; t != nil && k.isHolderOf(t) {
 			m.noteOvertakenStop(c, t, d.Reason)
 		}
-		if t := c.term; t != nil && k.isHolderOf(t) {
+		if t := c.term; t != nil && k.isHolderOf(t) && t.former == nil {
 			t.wasLeft = m.isManaged() && !t.hasLapsed
 			t.stop(m.now)
 		}

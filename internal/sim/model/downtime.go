@@ -34,7 +34,7 @@ func (m *Model) updateLeaderless(c *component) {
 }
 
 func (m *Model) isHeld(t *term) bool {
-	return !t.released && !t.wasLeft && !m.candidate(t.Candidate).hasLeft
+	return !t.released && !t.wasLeft && m.leaveOf(t) == 0
 }
 
 func (m *Model) needsLeader(c *component) bool {

@@ -109,6 +109,7 @@ type term struct {
 	failedAt             time.Time       // of the last report of its failure
 	silence              *alertedSilence // from the record that has found it silent until it is heard again
 	silentSince          time.Time
+	former               *formerProcess // nil unless it has stayed with a replaced process
 	repeatedAt           time.Time
 	repeatSequence       uint64
 	isRepeated           bool // its grant is, regularly

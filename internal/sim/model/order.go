@@ -38,7 +38,7 @@ func (m *Model) admit(c *component, d *journal.Grant) bool {
 	case t != nil && t.session == d.Session:
 		staleAfter := m.policy.Health.StaleAfter
 		t.repeatSequence = m.sequence
-		t.isRepeated = t.isRepeated || (!m.hasElapsed(last.at, staleAfter) && m.hasElapsed(t.beganAt, staleAfter/10))
+		t.isRepeated = t.isRepeated || (!m.mayTakeOver(t) && !m.hasElapsed(last.at, staleAfter) && m.hasElapsed(t.beganAt, staleAfter/10))
 		return false
 	case !isLower && !c.overSessions[d.Session]:
 		return true

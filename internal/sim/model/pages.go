@@ -59,6 +59,9 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	if !m.isLed(c) {
 		return m.worksWithoutAgent(c)
 	}
+	if t.former != nil && t.repeatSequence < t.former.replacedBy {
+		return false
+	}
 	// An instance that has just taken over needs one lease to learn whether the holder is alive.
 	k := m.candidate(t.Candidate)
 	isUnproven := (t.confirmSequence < raised || t.workingSince.Before(m.takeoverAt)) && !m.hasElapsed(m.takeoverAt, m.policy.Lease.Duration)
@@ -76,8 +79,7 @@ func (m *Model) worksWithoutAgent(c *component) bool {
 	if t == nil || !t.confirmed || t.released {
 		return false
 	}
-	k := m.candidate(t.Candidate)
-	return k.hasLeft && t.repeatSequence > k.leaveSequence && !m.hasElapsed(t.repeatedAt, m.policy.Health.StaleAfter)
+	return m.outlivesLeave(t)
 }
 
 // illness is the time under unhealthy leaders. until is zero while the present leader is one.

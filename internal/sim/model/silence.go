@@ -69,7 +69,7 @@ func (m *Model) noteSilenceAlert(d *journal.Alert) {
 
 func (m *Model) hasReturned(p Process, s alertedSilence) bool {
 	k := m.candidate(p.Candidate)
-	hasRepeated := m.anyOpenTerm(func(t *term) bool { return k.isHolderOf(t) && t.repeatSequence > s.sequence })
+	hasRepeated := m.anyOpenTerm(func(t *term) bool { return m.reporter(t) == p && t.repeatSequence > s.sequence })
 	hasRenewed := m.Revision(p) > s.revisions[p]
 	return !m.isStale(p) && (hasRepeated || hasRenewed || (k.process() == p && k.lastReportSequence > s.sequence))
 }
@@ -88,6 +88,9 @@ func (m *Model) needsAllSilentAlert() bool {
 func (m *Model) reporter(t *term) Process {
 	if m.isManaged() {
 		return t.Process
+	}
+	if t.former != nil {
+		return t.former.Process
 	}
 	return m.candidate(t.Candidate).process()
 }
@@ -127,7 +130,7 @@ func (m *Model) isLeaderSilent(c *component) bool {
 	case m.isManaged():
 		return m.isStale(p) && !m.hasLeaseExpired(t)
 	}
-	return m.isStale(p) && (t.isRepeated || m.candidate(t.Candidate).joinSequence != 0)
+	return m.isStale(p) && (t.isRepeated || t.former != nil || m.candidate(t.Candidate).joinSequence != 0)
 }
 
 // absence is journald's note on a candidate. The model follows such notes, and does not judge them (rule Departure).

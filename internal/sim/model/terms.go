@@ -22,13 +22,12 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		return "invalid"
 	}
 	isAdmitted := m.admit(c, d)
-	if t := c.term; d.Decision == nil && (isAdmitted || (t != nil && t.session == d.Session && t.Candidate == d.Candidate)) {
+	if d.Decision == nil && isAdmitted {
 		m.lastReport[m.candidate(d.Candidate).process()] = m.now
 	}
 	switch {
 	case c.term != nil && c.term.session == d.Session:
-		c.term.repeatedAt = m.now
-		return "duplicate"
+		return m.repeatGrant(c.term, d)
 	case !isAdmitted:
 		return "stale"
 	}
@@ -72,15 +71,6 @@ func (m *Model) grant(c *component, d *journal.Grant) string {
 		m.confirm(c, kept)
 	}
 	return "applied"
-}
-
-// resumeTerms is called at a join. In an external election the candidate may have kept its locks since its leave.
-func (m *Model) resumeTerms(k *candidate) {
-	for _, c := range m.components {
-		if t := c.term; t != nil && k.hasLeft && k.isHolderOf(t) && t.confirmed && !t.released && !m.isManaged() {
-			t.workingSince, t.stoppedAt, t.silence = m.now, time.Time{}, nil
-		}
-	}
 }
 
 // reopen is called when somebody contends for the component.

@@ -1,0 +1,108 @@
+package view
+
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
+)
+
+// In an external election a restarted process may have kept its lock, or may wait for it in vain. So a term
+// stays with the process that has reported it, and the signs of life and the leave of a namesake say nothing
+// about it. The namesake takes the term over by repeating its grant. An agent does that by its join, since
+// the lock is another process's (rule Restart).
+
+// formerProcess is the replaced incarnation with which a term has stayed.
+type formerProcess struct {
+	Incarnation   string    `json:"incarnation,omitzero"` // empty if it had not joined
+	ReplacedBy    uint64    `json:"replacedBy"`           // sequence of the first join after it
+	Left          uint64    `json:"left,omitzero"`
+	Reported      time.Time `json:"reported,omitzero"`
+	PromisedSigns bool      `json:"promisedSigns,omitzero"`
+}
+
+const hasRestarted = " has restarted, and has not reported that it leads"
+
+// IsOfFormerProcess reports whether the holder has restarted, and has not shown since that it still has the lock.
+func (t *Term) IsOfFormerProcess() bool { return t.notes().Former != nil }
+
+// formerProcessOf returns nil in a group that has become managed, where a term is always that of its own incarnation.
+func (g *Group) formerProcessOf(t *Term) *formerProcess {
+	if g.Policy.Election == policy.Managed {
+		return nil
+	}
+	return t.notes().Former
+}
+
+// sortTermsAtJoin returns the components for whose terms the sender of a join speaks, and
+// leaves the candidate's other terms with its former process. It is called before k changes.
+func (f *recordApplier) sortTermsAtJoin(k *Candidate, d *journal.Join) (kept []*Component) {
+	if f.group.Policy.Election == policy.Managed && f.group.has(feature.FinalLeave) {
+		return nil
+	}
+	for _, c := range f.group.index.componentsLedBy(k.Name) {
+		switch {
+		case !f.group.has(feature.Restarts) || f.speaksForTerm(c, k, d):
+			kept = append(kept, c)
+		case !c.Term.IsOfFormerProcess():
+			c.Term.mutableNotes().Former = &formerProcess{
+				Incarnation: k.Incarnation, ReplacedBy: f.record.Sequence, Left: k.Left, Reported: k.Reported,
+				PromisedSigns: k.SendsHeartbeats || !k.Reported.IsZero(),
+			}
+		}
+	}
+	return kept
+}
+
+func (f *recordApplier) speaksForTerm(c *Component, k *Candidate, d *journal.Join) bool {
+	t := c.Term
+	switch {
+	case k.Incarnation == d.Incarnation:
+		return !t.IsOfFormerProcess()
+	case c.FromObserver(), f.group.OutlivesAgent(c, f.view.time):
+		return true
+	case d.IsOfAgent():
+		return !f.group.haveRepeatsStopped(c, f.view.time)
+	case t.IsOfFormerProcess(), t.IsRepeated(), t.notes().SilencedBy != 0:
+		return false
+	}
+	// The grant has overtaken this join if no earlier process was there to send it, or if both were sent together.
+	wasGone := k.Incarnation == "" || (k.Left != 0 && k.Left < t.Epoch) || (k.Absence != nil && k.Absence.Sequence < t.Epoch)
+	return wasGone || (k.Left == 0 && minTime(f.record.Event.Time, f.view.time).Sub(t.recordedAt()) < clockTolerance)
+}
+
+// haveRepeatsStopped reports whether a service that has repeated its grant has fallen silent together with its agent.
+// More than the agent is missing then, and a service that still leads ends the silence itself.
+func (g *Group) haveRepeatsStopped(c *Component, now time.Time) bool {
+	t, limit := c.Term, time.Duration(g.Policy.Health.StaleAfter)
+	report, missedSince := c.Evidence.claimOf(t.Session), t.StoppedAt()
+	if c.IsSilent() {
+		missedSince = c.OpenInterruption().Since
+	}
+	if !t.IsRepeated() || report == nil || missedSince.IsZero() {
+		return false
+	}
+	return missedSince.Sub(report.Heard.time()) < limit && now.Sub(report.Heard.time()) >= limit
+}
+
+// takeOverTerm lets the newest process of k speak for a term. It reports whether that resumes work which a leave has stopped.
+func (f *recordApplier) takeOverTerm(c *Component, k *Candidate) (isResumed bool) {
+	t, left := c.Term, k.Left
+	if t.IsOfFormerProcess() {
+		left, t.Notes.Former = t.Notes.Former.Left, nil
+		f.view.queue.add(f.group, c)
+	}
+	lock := c.observedLock()
+	hasLostLock := f.group.has(feature.FinalLeave) && lock != nil && lock.LapsedAt.After(t.Since)
+	if isResumed = left != 0 && !t.Released && !t.HasLapsed() && !hasLostLock; isResumed {
+		f.resumeWork(c)
+	}
+	return isResumed
+}
+
+// isClaimedByNobody reports whether nothing has shown since the holder's restart that anybody has the lock.
+func (g *Group) isClaimedByNobody(c *Component) bool {
+	former := g.formerProcessOf(c.Term)
+	return former != nil && c.Term.Notes.RepeatedBy < former.ReplacedBy && !g.isSeenInLock(c)
+}
