@@ -172,6 +172,9 @@ func (p *Process) AwaitListening() {
 // URL returns the base URL of the API. It is valid once journald listens.
 func (p *Process) URL() string { return p.url }
 
+// PID returns the id of the process.
+func (p *Process) PID() int { return p.cmd.Process.Pid }
+
 // NATS returns the URL for NATS clients, if the process has the flag
 // --nats-listen. It is valid once journald listens.
 func (p *Process) NATS() string { return p.nats }

@@ -5,7 +5,8 @@
 // once for two minutes, under a load of a hundred events per second. No event
 // may be lost, memory must stay bounded, and available targets must stay
 // current. A recovered target must be current within seconds, under the same
-// load, with about one write for each change.
+// load, with about one write for each change. One test turns the faults on
+// journald itself, and needs strace.
 //
 // JOURNALD_OUTAGE sets a shorter outage than 2m, for experiments; below a
 // minute no alert is due. JOURNALD_RACE=1 builds journald with the race
