@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -225,6 +226,24 @@ func TestFreezeInAPollRestartsLeases(t *testing.T) {
 		thawed := time.Now()
 		r.waitLeader(t, "k2")
 		require.GreaterOrEqual(t, time.Since(thawed), leaseDuration, "the leader gets a whole lease to come back")
+	})
+}
+
+// No instance runs for a whole lease, so each must go on with the count of the one before (rule Listening).
+func TestShortLivedInstancesReplaceADeadLeader(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		w := newCluster(t, policy.Managed)
+		r := w.run("p", w.bucket)
+		k1, k2 := w.startCandidate("k1"), w.startCandidate("k2")
+		r.waitLeader(t, "k1")
+		k1.stopRenewing()
+		for lives := 0; !slices.Contains(w.kinds(1), "revoke"); lives++ {
+			require.Less(t, lives, 6)
+			r.stop()
+			r = w.run("p", w.bucket)
+			k2.waitRenewals(t, 3)
+		}
+		r.waitLeader(t, "k2")
 	})
 }
 

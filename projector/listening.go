@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -84,8 +85,8 @@ func (l *leaseTracker) unheardProcesses() []observer.Unheard {
 				continue
 			}
 			u := observer.Unheard{
-				Holder: lease.holder, Sequence: l.view.Sequence(), For: unheardFor,
-				Revision: l.ownRevision(lease), UnrenewedFor: l.updatedAt - lease.renewedAt,
+				Holder: lease.holder, Sequence: l.view.Sequence(), For: policy.Duration(unheardFor),
+				Revision: l.ownRevision(lease), UnrenewedFor: policy.Duration(l.updatedAt - lease.renewedAt),
 			}
 			if len(g.LedBy(key.name)) > 0 {
 				leaders = append(leaders, u)
@@ -125,8 +126,9 @@ func (l *leaseTracker) resumeCounts(g *view.Group, lease *candidateLease, at tim
 	if u, ok := l.inherited[lease.holder]; ok {
 		delete(l.inherited, lease.holder)
 		if lease.unheard.wasRestarted && (revision == 0 || revision == u.Revision) && !hasRecordAfter(g, lease.holder.Candidate, u.Sequence) {
-			lease.lastSeen, lease.unheard.from, lease.unrenewed.from = at-u.For, at-u.For, at-u.For
-			lease.inherited = &inheritedRenewal{revision: u.Revision, at: at - u.UnrenewedFor}
+			from := at - time.Duration(u.For)
+			lease.lastSeen, lease.unheard.from, lease.unrenewed.from = from, from, from
+			lease.inherited = &inheritedRenewal{revision: u.Revision, at: at - time.Duration(u.UnrenewedFor)}
 		}
 	}
 	if r := lease.inherited; r != nil && revision != 0 && revision == r.revision {

@@ -201,7 +201,10 @@ func (d *decider) signBeforeListening() time.Time {
 		d.now.Sub(live.listensSince()) > 2*time.Duration(g.Policy.Health.StaleAfter) {
 		return time.Time{}
 	}
-	sign := g.LastRepeat(d.component)
+	var sign time.Time
+	if g.has(feature.Availability) && d.component.Term.IsRepeated() {
+		sign = g.lastRecordedSign(d.component)
+	}
 	if k := g.Candidates[d.component.Term.Candidate]; k != nil && k.SendsHeartbeats {
 		sign = live.Proven(g.Reporter(d.component.Term))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -58,13 +59,13 @@ type LastSign struct {
 
 // Unheard is a process that has not been heard since a break of journald.
 type Unheard struct {
-	Holder   view.Holder   `json:"holder"`
-	Sequence uint64        `json:"sequence"` // of the newest record
-	For      time.Duration `json:"for"`      // without further breaks
+	Holder   view.Holder     `json:"holder"`
+	Sequence uint64          `json:"sequence"` // of the newest record
+	For      policy.Duration `json:"for"`      // without further breaks
 
 	// The revision of its heartbeat, if there is one, and the least time since its last renewal.
-	Revision     uint64        `json:"revision,omitzero"`
-	UnrenewedFor time.Duration `json:"unrenewedFor"`
+	Revision     uint64          `json:"revision,omitzero"`
+	UnrenewedFor policy.Duration `json:"unrenewedFor"`
 }
 
 // SaveInterval is how often a source should call [Recorder.SavePosition].
