@@ -56,3 +56,10 @@ func TestValidateUnderstandsThisServer(t *testing.T) {
 	require.Zero(t, r.code, r.err)
 	require.NotContains(t, r.err, "Warning")
 }
+
+func TestValidateRefusesAServerThatIsNoHTTPURL(t *testing.T) {
+	for _, servers := range []string{"nats://127.0.0.1:1", "http://127.0.0.1:1, nats://127.0.0.1:1"} {
+		r := call(t.Context(), "", nil, "config", "validate", "--server", servers, "--timeout", "1s")
+		requireExit(t, r, cli.ExitUsage, "is not a URL such as")
+	}
+}

@@ -26,15 +26,12 @@ const probeTimeout = 2 * time.Second
 // one, so its answers fit together, and no order is sent twice.
 func (r *Remote) chooseServer(ctx context.Context) error {
 	if r.servers == nil {
-		r.servers = strings.Split(r.Server, ",")
-	}
-	servers := r.servers
-	for i := range servers {
-		servers[i] = strings.TrimSpace(servers[i])
-		if err := checkServer(servers[i]); err != nil {
-			return UsageError(err)
+		var err error
+		if r.servers, err = SplitServers(r.Server); err != nil {
+			return err
 		}
 	}
+	servers := r.servers
 	r.Server = servers[0]
 	if len(servers) == 1 {
 		return nil
@@ -108,6 +105,18 @@ func Readiness(ctx context.Context, client *http.Client, server string, timeout 
 	}
 	defer response.Body.Close()
 	return response.StatusCode
+}
+
+// SplitServers returns the URLs in the value of --server, or a usage error.
+func SplitServers(list string) ([]string, error) {
+	servers := strings.Split(list, ",")
+	for i := range servers {
+		servers[i] = strings.TrimSpace(servers[i])
+		if err := checkServer(servers[i]); err != nil {
+			return nil, UsageError(err)
+		}
+	}
+	return servers, nil
 }
 
 func checkServer(server string) error {

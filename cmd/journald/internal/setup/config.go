@@ -75,9 +75,9 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 		Use:   "validate [FILE]",
 		Short: "List all problems of a configuration",
 		Long: "List all problems of a configuration. With the flag --server, also refuse a running journal whose\n" +
-			"rules are too old for a rolling upgrade to this version, and a nats.replicas that is lower than its\n" +
-			"number of copies. This sends no credentials and verifies no certificate, and a server that does not\n" +
-			"answer within --timeout only causes a warning.",
+			"rules are too old for a rolling upgrade to this version, and for an embedded cluster a nats.replicas\n" +
+			"that is lower than its number of copies. --server takes journald's HTTP URL. This sends no credentials\n" +
+			"and verifies no certificate, and a server that does not answer within --timeout only causes a warning.",
 		Example: "  journald config validate journald.yaml",
 		Args:    fileArgument(&file),
 		RunE: func(c *cobra.Command, _ []string) error {

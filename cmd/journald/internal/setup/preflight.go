@@ -40,8 +40,12 @@ func (j *runningJournal) hasOldRules() bool {
 // checkRunningJournal refuses a journal that this program must not join, and fewer replicas than it has copies.
 // If no server answers it only warns, because the configuration may be the repair.
 func checkRunningJournal(ctx context.Context, warnings io.Writer, remote *cli.Remote, nats *config.NATS) error {
+	servers, err := cli.SplitServers(remote.Server)
+	if err != nil {
+		return err
+	}
 	isEmbedded := nats.URL == ""
-	running, err := awaitJournal(ctx, strings.Split(remote.Server, ","), remote.Timeout, isEmbedded)
+	running, err := awaitJournal(ctx, servers, remote.Timeout, isEmbedded)
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -84,7 +88,6 @@ func awaitJournal(ctx context.Context, servers []string, timeout time.Duration, 
 	failures := make([]error, len(servers))
 	for range retry.Backoff(ctx, 250*time.Millisecond, time.Second) {
 		for i, server := range servers {
-			server = strings.TrimSpace(server)
 			if failures[i] = known.read(ctx, client, server); failures[i] != nil {
 				continue
 			}
