@@ -281,3 +281,15 @@ func TestParkedRecordWarnsForADay(t *testing.T) {
 		s.awaitCheck(query.CheckOK, "no alerts")
 	})
 }
+
+func TestRefusedRestoreCreatesNoStream(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		n := newTenant(t, "")
+		_, err := n.admin.CreateKeyValue(t.Context(), jetstream.KeyValueConfig{Bucket: "alive"})
+		require.NoError(t, err)
+		config := n.flag(t, fmt.Sprintf("archive: {location: %q}\nretention: {keep: 720h}", t.TempDir()))
+		got := call(t.Context(), "", nil, "restore", config, "--data", t.TempDir())
+		require.Equal(t, []string{"KV_alive"}, n.streams(t))
+		requireExit(t, got, cli.ExitConflict, "the streams KV_alive are left of a journal; remove each with `nats stream rm`")
+	})
+}

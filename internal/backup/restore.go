@@ -217,17 +217,23 @@ func (r *Restore) logStep(ctx context.Context, step string) {
 	r.Logger.DebugContext(ctx, "restoring the journal", "step", step)
 }
 
-// checkEmpty refuses NATS servers with a journal, or with buckets of the lost one.
-// Its seals would contradict the backup, and its leaders could renew their leases.
+// checkEmpty refuses NATS servers with a journal. It looks for buckets too, since the
+// stream may be that of an interrupted restore.
 func (r *Restore) checkEmpty(ctx context.Context) error {
 	if !r.Log.IsRestoring() {
 		return fmt.Errorf("%w: a restore needs empty data directories, or NATS servers without a journal; "+
 			"if this is the restored one, start `journald serve`", journal.ErrOccupied)
 	}
+	return CheckNoBuckets(ctx, r.Log.JetStream())
+}
+
+// CheckNoBuckets refuses NATS servers with buckets of the lost journal. Its seals would contradict
+// the backup, and its leaders could renew their leases. It is the [natslog.Options.BeforeCreate] of a restore.
+func CheckNoBuckets(ctx context.Context, js jetstream.JetStream) error {
 	var left []string
 	for _, name := range natsnames.Buckets() {
 		err := natsconn.Retry(ctx, func(ctx context.Context) error {
-			_, err := r.Log.JetStream().Stream(ctx, name)
+			_, err := js.Stream(ctx, name)
 			return err
 		})
 		if err == nil {
@@ -237,8 +243,8 @@ func (r *Restore) checkEmpty(ctx context.Context) error {
 		}
 	}
 	if len(left) > 0 {
-		return fmt.Errorf("%w: the streams %s are left of a journal; take new data directories or another NATS account, "+
-			"or remove them if no journald uses these servers",
+		return fmt.Errorf("%w: the streams %s are left of a journal; remove each with `nats stream rm`, "+
+			"once no journald uses these servers. If the servers are embedded, take new data directories",
 			journal.ErrOccupied, strings.Join(left, ", "))
 	}
 	return nil

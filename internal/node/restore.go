@@ -61,7 +61,7 @@ func (n *Node) restore(ctx context.Context, r *backup.Restore) (sequence uint64,
 	if err != nil {
 		return 0, err
 	}
-	options.Archive, options.Identity = n.segments, string(id)
+	options.Archive, options.Identity, options.BeforeCreate = n.segments, string(id), backup.CheckNoBuckets
 	options.Retention, options.Importing, options.Restoring = true, true, true
 	if r.Log, err = openJournal(ctx, options); err != nil {
 		return 0, err

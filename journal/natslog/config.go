@@ -124,6 +124,11 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, c
 			return nil, fmt.Errorf("%w: %w", ErrMissing, err)
 		}
 	}
+	if l.opts.BeforeCreate != nil {
+		if err := l.opts.BeforeCreate(ctx, l.js); err != nil {
+			return nil, err
+		}
+	}
 	if err := l.checkNewStreamsAreSafe(); err != nil {
 		return nil, err
 	}

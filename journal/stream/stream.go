@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/nats-io/nats.go/jetstream"
+
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/nats/identity"
@@ -46,11 +48,12 @@ type Options struct {
 	Replicas  int   // replicas of the stream; 0 means 1
 	MaxBytes  int64 // size of the journal; default: 70 % of MaxStore
 
-	Guard     natslog.CreationGuard
-	Archive   natslog.Archive
-	Retention bool
-	Restoring bool
-	Identity  string
+	Guard        natslog.CreationGuard
+	BeforeCreate func(context.Context, jetstream.JetStream) error
+	Archive      natslog.Archive
+	Retention    bool
+	Restoring    bool
+	Identity     string
 
 	Instance string // name of this process; default: journald
 	Logger   *slog.Logger
@@ -115,6 +118,7 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		Existing:          opts.Existing,
 		Importing:         opts.Importing,
 		Guard:             opts.Guard,
+		BeforeCreate:      opts.BeforeCreate,
 		Archive:           opts.Archive,
 		Retention:         opts.Retention,
 		Restoring:         opts.Restoring,
