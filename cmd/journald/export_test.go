@@ -82,6 +82,7 @@ func TestExportSurvivesImport(t *testing.T) {
 	require.Zero(t, r.code, r.err)
 	require.Contains(t, r.err, fmt.Sprintf("Imported: %d records, root ", last))
 	require.NotContains(t, r.err, "view")
+	require.Contains(t, r.err, "stop all candidates, or wait for their longest lease")
 
 	again := serve(t, "--data", data)
 	require.Equal(t, withoutSignature(t, text), withoutSignature(t, []byte(again.must("export", "--to", to))))

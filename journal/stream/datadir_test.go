@@ -54,7 +54,7 @@ func TestDirectoryOfAnExternalJournal(t *testing.T) {
 		closeLog(t, open(t, first))
 
 		requireRefused(t, embedded(first.DataDir), "nats.url is not set")
-		requireRefused(t, external(first.DataDir), "the servers of nats.url have none")
+		requireRefused(t, external(first.DataDir), "continue from a backup with `journald restore`")
 		requireRefused(t, external(filled(t, "a", 1)), "the servers of nats.url have none")
 	})
 }

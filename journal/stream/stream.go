@@ -210,7 +210,8 @@ func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*L
 	if errors.Is(err, natslog.ErrMissing) && opts.Known {
 		return nil, fmt.Errorf("open the journal: %w: %s has had a journal, and the servers of nats.url have none. "+
 			"A new one would assign all epochs again. Check nats.url and its account, "+
-			"bring the journal there with `journald import`, or take another directory for a new journal", ErrWrongDataDir, dataDir)
+			"continue from a backup with `journald restore`, move a complete export there with `journald import`, "+
+			"or take another directory for a new journal", ErrWrongDataDir, dataDir)
 	}
 	if err != nil {
 		return nil, err

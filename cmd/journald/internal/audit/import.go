@@ -20,6 +20,13 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
+// outdatedExport is advice, because a file does not show whether its journal went on. The wait of a
+// restore would stop the leaders of a complete export too, which otherwise keep their terms.
+const outdatedExport = "If the old journal went on after the export, prefer `journald restore`. An import assigns the later\n" +
+	"epochs again, and may elect a leader beside one that the file does not know. So before you serve it,\n" +
+	"stop all candidates, or wait for their longest lease once the old journal and its heartbeats\n" +
+	"are gone."
+
 // newImport returns `journald import`, which restores an export into an empty
 // journal. It opens the journal's storage directly, so no server may be
 // running. An interrupted import continues when the same command is run again.
@@ -35,7 +42,7 @@ func newImport(p *cli.Process) *cobra.Command {
 			"the others run `journald serve` on empty directories: they wait, and copy it.\n\n" +
 			"The file is read twice: it is checked completely before anything is stored. After an\n" +
 			"interruption the same command continues. No journald serves the journal before it is\n" +
-			"complete.\n\n" + oldHeartbeats + "\n\n" +
+			"complete.\n\n" + oldHeartbeats + "\n\n" + outdatedExport + "\n\n" +
 			"--from makes a new journal from the log of another system:\n" +
 			"  k8s-audit         audit logs of Kubernetes API servers, AKS, EKS, or rows of\n" +
 			"                    Azure's table AKSAuditAdmin as JSON\n" +
@@ -109,7 +116,7 @@ func importFile(
 		return cli.NegativeAnswer(fmt.Errorf("%s has no records", file))
 	}
 
-	fmt.Fprintln(p.Err, oldHeartbeats)
+	fmt.Fprintln(p.Err, oldHeartbeats+"\n"+outdatedExport)
 	reader := &hashedReader{Reader: source}
 	im := &importRun{
 		Process:       p,
