@@ -128,7 +128,7 @@ func TestJournaldStartsWithoutTheRightToAnswer(t *testing.T) {
 func TestUsersOfTheJournalsAccountNeedARole(t *testing.T) {
 	_, c := onOwnNATS(t, nil, nil, access.Rules{{Role: "admin", To: []string{"token:jm-1"}}})
 	_, err := c.Append(t.Context(), join("jm-1"))
-	require.ErrorContains(t, err, access.NATSAccount)
+	require.ErrorContains(t, err, "need the role publisher for "+access.NATSAccount)
 	require.True(t, client.IsPermanent(err))
 
 	rule := access.Rule{Role: "publisher", To: []string{"nats:account"}, Groups: []string{group}}

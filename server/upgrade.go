@@ -75,6 +75,11 @@ func (s *Server) previewUpgrade(ctx context.Context, rawQuery string) (*api.Upgr
 	}
 	clients, err := s.service.OldClients(ctx, folded)
 	u.Obstacles = append(u.Obstacles, clients...)
+	if err != nil || !s.opts.HasDirectClients {
+		return u, err
+	}
+	clients, err = s.service.ClientsWithoutRole(ctx)
+	u.Obstacles = append(u.Obstacles, clients...)
 	return u, err
 }
 
