@@ -56,7 +56,7 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 		p.Read(func(*view.View) {
 			p.collectSigns(&position)
 			position.Breaks = p.core.breaks
-			position.Unheard = slices.AppendSeq(p.core.leases.unheardProcesses(), maps.Values(p.core.leases.inherited))
+			position.Unheard = slices.AppendSeq(p.core.leases.unheardProcesses(time.Since(p.startedAt)), maps.Values(p.core.leases.inherited))
 		})
 		err = store.SavePosition(ctx, position)
 	} else {

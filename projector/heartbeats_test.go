@@ -239,7 +239,7 @@ func TestShortLivedInstancesReplaceADeadLeader(t *testing.T) {
 		k1.stopRenewing()
 		for lives := 0; !slices.Contains(w.kinds(1), "revoke"); lives++ {
 			require.Less(t, lives, 6)
-			r.stop()
+			r.end(t)
 			r = w.run("p", w.bucket)
 			k2.waitRenewals(t, 3)
 		}

@@ -131,7 +131,7 @@ func (f *leaseFence) covers(epoch uint64) bool {
 func (l *leaseTracker) watchStarted() {
 	l.watchesHeartbeats = true
 	l.trackingRestarted = true
-	l.inherit(l.unheardProcesses())
+	l.inherit(l.unheardProcesses(l.updatedAt))
 	clear(l.heartbeats)
 
 	for key, leases := range l.leases {

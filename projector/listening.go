@@ -75,18 +75,21 @@ func (lease *candidateLease) restartCounts() {
 
 // unheardProcesses returns those that have not been heard since their counts were restarted, the leaders
 // first. It leaves out those whose silence has long been recorded, or does not matter.
-func (l *leaseTracker) unheardProcesses() []observer.Unheard {
+func (l *leaseTracker) unheardProcesses(at time.Duration) []observer.Unheard {
+	if !l.watchesHeartbeats || at-l.updatedAt > stallAfter {
+		at = l.updatedAt // it has not listened since
+	}
 	var leaders, others []observer.Unheard
 	for key, leases := range l.leases {
 		g := l.view.Group(key.group)
 		for _, lease := range leases {
-			unheardFor := l.updatedAt - max(lease.unheard.from, lease.unrenewed.from)
+			unheardFor := at - max(lease.unheard.from, lease.unrenewed.from)
 			if g == nil || !lease.unheard.wasRestarted || unheardFor <= 0 || unheardFor > 2*time.Duration(g.Policy.Health.StaleAfter) {
 				continue
 			}
 			u := observer.Unheard{
 				Holder: lease.holder, Sequence: l.view.Sequence(), For: policy.Duration(unheardFor),
-				Revision: l.ownRevision(lease), UnrenewedFor: policy.Duration(l.updatedAt - lease.renewedAt),
+				Revision: l.ownRevision(lease), UnrenewedFor: policy.Duration(at - lease.renewedAt),
 			}
 			if len(g.LedBy(key.name)) > 0 {
 				leaders = append(leaders, u)

@@ -23,7 +23,7 @@ func (h *heartbeatHarness) stall(core *testCore, length time.Duration) {
 
 // takeOver starts another instance, which has loaded what the active one has stored.
 func (h *heartbeatHarness) takeOver(from *testCore) *testCore {
-	unheard := from.leases.unheardProcesses()
+	unheard := from.leases.unheardProcesses(h.coreTime())
 	next := &testCore{Core: NewCore(from.opts)}
 	h.cores = []*testCore{next}
 	h.startWatch(next)
