@@ -41,7 +41,7 @@ func TestBadTimesDelayPagesButPreventNone(t *testing.T) {
 	defer receiver.Close()
 	file, address := filepath.Join(t.TempDir(), "journald.yaml"), testenv.FreeAddresses(t, 1)[0]
 	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, `{nats: {maxStore: 256MiB},
-groups: {managed-0: &m {policy: {election: managed}}, managed-1: *m, managed-2: *m},
+groups: [{name: managed-0, policy: &m {election: managed}}, {name: managed-1, policy: *m}, {name: managed-2, policy: *m}],
 notifications: {receivers: [{name: pager, kind: webhook, url: %q, events: [alert]}]}}`, receiver.URL), 0o600))
 	host := &badHost{t: t, random: rand.New(rand.NewPCG(seed, 0)), args: []string{"--data", t.TempDir(), "--config", file, "--listen", address}}
 	host.start()
