@@ -40,6 +40,7 @@ func TestScenariosFollowTheRules(t *testing.T) {
 	files["common silence"] = "testdata/model/a-leave-begins-a-common-silence.yaml"
 	files["spared holder"] = "testdata/model/a-newcomer-ends-a-holders-grace.yaml"
 	files["replaced lease"] = "testdata/model/a-revoke-drops-a-replaced-lease.yaml"
+	files["foreign leave"] = "testdata/model/a-leave-speaks-only-for-joined-components.yaml"
 	for name, file := range files {
 		s, err := LoadFile(file)
 		require.NoError(t, err)
@@ -68,6 +69,8 @@ func isModeled(s *Scenario) bool {
 		isObserved := bytes.Contains(step.value, []byte(`"observer":`)) || bytes.Contains(step.value, []byte(`"observed":`))
 		isLate := bytes.Contains(step.value, []byte(`"late":`))
 		isJob := bytes.Contains(step.value, []byte(`"job":`)) || bytes.Contains(step.value, []byte(`"defers":`))
-		return isObserved || isJob || isLate || step.verb == "redeliver" || step.verb == "projector" && scalar(step.value) == "stall"
+		isAgent := bytes.Contains(step.value, []byte(`"leadership-journal.io/agent":`))
+		isStall := step.verb == "projector" && scalar(step.value) == "stall"
+		return isObserved || isJob || isLate || isAgent || isStall || step.verb == "redeliver"
 	})
 }

@@ -205,7 +205,7 @@ func (m *Model) leave(d *journal.Leave) string {
 	p := k.process()
 	for _, c := range m.components {
 		delete(c.failedToConfirm, p)
-		if t := c.lastEndedTerm; t != nil && k.isHolderOf(t) {
+		if t := c.lastEndedTerm; t != nil && k.isHolderOf(t) && slices.Contains(k.components, c.name) {
 			m.noteOvertakenStop(c, t, d.Reason)
 		}
 		if t := c.term; t != nil && k.isHolderOf(t) && t.former == nil {
