@@ -95,6 +95,7 @@ type signsOfLife struct {
 	heardAtSequence uint64 // the newest record at its last heartbeat, health report or join
 	// heartbeatAtSequence is the same for a heartbeat that a new watch can't merely have repeated.
 	heartbeatAtSequence uint64
+	isOverdue           bool // by the last check, in an external election
 	hasSentHeartbeat    bool // unlike ownsHeartbeatKey, it outlasts the loss of the bucket
 	isMissed            bool // an alert ends with its next heartbeat
 }

@@ -311,6 +311,7 @@ func (l *leaseTracker) check(lease *candidateLease, now time.Time, at time.Durat
 		l.checkExpiry(g, lease, now, at)
 		l.endUnrenewableTerms(g, lease, now, at)
 		l.checkSilence(g, lease, now, at)
+		l.checkOverdue(g, lease, at)
 	} else {
 		l.drop(lease)
 	}

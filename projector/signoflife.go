@@ -32,6 +32,24 @@ func (l *leaseTracker) overdueBefore(g *view.Group) time.Duration {
 	return l.updatedAt - 3*time.Duration(g.Policy.Lease.RenewEvery)
 }
 
+// checkOverdue has the decisions made again when a candidate of an external election has missed three
+// heartbeats, since it is no successor any more. In a managed election the expiry of its lease does that.
+func (l *leaseTracker) checkOverdue(g *view.Group, lease *candidateLease, at time.Duration) {
+	if g.Policy.Election == policy.Managed || !lease.hasSentHeartbeat {
+		return
+	}
+	heard := lease.lastSeen
+	if newest := l.heartbeats[candidateKey{g.Name, lease.holder.Candidate}]; newest.Incarnation == lease.holder.Incarnation {
+		heard = max(heard, newest.receivedAt)
+	}
+	left, wasOverdue := heard-l.overdueBefore(g), lease.isOverdue
+	if lease.isOverdue = left < 0; !lease.isOverdue {
+		lease.scheduleCheckBy(at + left + 1)
+	} else if !wasOverdue {
+		l.view.Requeue(g.Name, lease.holder.Candidate)
+	}
+}
+
 // heardSince implements [view.Liveness.HeardSince]. A candidate that sends no heartbeats at
 // all can't be asked. It counts as alive until it lapses or falls silent.
 func (l *leaseTracker) heardSince(h view.Holder, sequence uint64) bool {
