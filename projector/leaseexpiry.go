@@ -61,7 +61,7 @@ func (l *leaseTracker) checkExpiry(
 	l.setLivenessTime(l.liveness.Lapsed, lease, lapsed, lapsesAt)
 
 	switch certain := lease.renewedAt + l.duration(g, lease); {
-	case lease.expired && certain > at: // by an inherited count, which may have missed a renewal
+	case lease.expired && lease.inherited != nil && certain > at: // that count may have missed a renewal
 		lease.scheduleCheckBy(certain)
 	case lease.expired || overdue:
 		l.requestExpiry(g, lease)

@@ -34,7 +34,7 @@ type Heartbeat struct {
 //
 // A holder counts its lease from before it sends a renewal, so it has stopped in time if these invariants hold:
 //
-//  1. renewedAt is never before the holder's last renewal. If one may have been missed, it becomes justNow.
+//  1. renewedAt is never before the holder's last renewal. If one may have been missed, it becomes the present.
 //  2. Only a cutoff ends a term. One is added only when the holder can't renew any more, because a tombstone or another
 //     incarnation has its key, and its lastRenewal is never before the real one either.
 //  3. At most one tombstone is under way, and a refused one is not repeated before the key's next revision has arrived.
@@ -163,6 +163,9 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 	l.heartbeats[key] = receivedHeartbeat{h, at}
 
 	for _, lease := range l.leases[key] {
+		if lease.mayHideRenewal(h, previous) {
+			lease.renewedAt, lease.inherited = max(lease.renewedAt, at), nil
+		}
 		if lease.holder.Incarnation == h.Incarnation {
 			if h.Until == 0 && lease.ownsHeartbeatKey && previous.Incarnation != h.Incarnation {
 				l.keyRegained(lease)
@@ -172,10 +175,19 @@ func (l *leaseTracker) heartbeatReceived(h Heartbeat, at time.Duration) {
 				l.noteNewHeartbeat(lease)
 			}
 		} else {
-			l.handleOtherIncarnationHeartbeat(lease, h, previous, at)
+			l.handleOtherIncarnationHeartbeat(lease, at)
 		}
 		lease.fence.isRefused = false
 	}
+}
+
+// mayHideRenewal reports whether the watch may have skipped a renewal of the holder before h, which is none itself.
+func (lease *candidateLease) mayHideRenewal(h, previous Heartbeat) bool {
+	if h.Until != 0 { // a tombstone does not tell what it replaces, but the request for it does
+		e := lease.fence.requested
+		return e == nil || e.Revision != previous.Revision || e.Until != h.Until
+	}
+	return h.Incarnation != lease.holder.Incarnation && (h.Replaces == 0 || h.Replaces != previous.Revision)
 }
 
 // handleHolderHeartbeat handles a heartbeat of the incarnation that holds the
@@ -202,24 +214,13 @@ func (l *leaseTracker) handleHolderHeartbeat(lease *candidateLease, h, previous 
 // handleOtherIncarnationHeartbeat handles a heartbeat from another incarnation
 // of the same candidate. If it has taken the key from the holder, it acts like
 // a tombstone: the holder's next renewal fails.
-func (l *leaseTracker) handleOtherIncarnationHeartbeat(
-	lease *candidateLease, h, previous Heartbeat, at time.Duration,
-) {
+func (l *leaseTracker) handleOtherIncarnationHeartbeat(lease *candidateLease, at time.Duration) {
 	if lease.fence.isRefused {
 		l.checkSoon(lease) // a tombstone may be possible now
 	}
-	if !lease.ownsHeartbeatKey {
-		return
+	if lease.ownsHeartbeatKey {
+		l.blockRenewals(lease, renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: min(at, lease.renewedAt)})
 	}
-
-	// The watch may have skipped a renewal, so assume that the holder renewed
-	// just now, unless h directly replaces the last revision that was seen.
-	lastRenewal := at
-	followsDirectly := h.Replaces != 0 && h.Replaces == previous.Revision
-	if followsDirectly {
-		lastRenewal = min(at, lease.renewedAt)
-	}
-	l.blockRenewals(lease, renewalCutoff{upToEpoch: l.view.Sequence(), lastRenewal: lastRenewal})
 }
 
 // leaseRenewed handles a renewal. The lease needs a check only if it had

@@ -48,7 +48,8 @@ type leaseTracker struct {
 
 	inherited map[view.Holder]observer.Unheard // see inherit
 
-	updatedAt time.Duration // the time of the last update
+	updatedAt       time.Duration // the time of the last update
+	updatedSequence uint64        // its newest record; no lease learns of a record while the watch is lost
 
 	// leases has one lease for each incarnation of a candidate. After a restart
 	// there can be several, while the old process still holds a term.
@@ -280,7 +281,7 @@ func (l *leaseTracker) update(now time.Time, at time.Duration) time.Duration {
 		return noDeadline
 	}
 
-	l.updatedAt = at
+	l.updatedAt, l.updatedSequence = at, l.view.Sequence()
 	toCheck := l.leasesToCheck
 	l.leasesToCheck = nil
 	for _, lease := range toCheck {

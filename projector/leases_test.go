@@ -339,7 +339,7 @@ func TestTakeoverAfterNewIncarnation(t *testing.T) {
 	core := h.start(first.opts.Settings)
 	h.startWatch(core)
 	h.advance(leaseDuration - 1)
-	h.put(Heartbeat{Candidate: "k1", Incarnation: "2"})
+	h.put(Heartbeat{Candidate: "k1", Incarnation: "2", Replaces: h.keys["k1"].Revision})
 	h.renew("k2")
 	require.Equal(t, "1", h.term(core).Incarnation)
 	h.advance(1)

@@ -88,7 +88,7 @@ func (l *leaseTracker) unheardProcesses(at time.Duration) []observer.Unheard {
 				continue
 			}
 			u := observer.Unheard{
-				Holder: lease.holder, Sequence: l.view.Sequence(), For: policy.Duration(unheardFor),
+				Holder: lease.holder, Sequence: l.updatedSequence, For: policy.Duration(unheardFor),
 				Revision: l.ownRevision(lease), UnrenewedFor: policy.Duration(at - lease.renewedAt),
 			}
 			if len(g.LedBy(key.name)) > 0 {
@@ -128,7 +128,7 @@ func (l *leaseTracker) resumeCounts(g *view.Group, lease *candidateLease, at tim
 	revision := l.ownRevision(lease)
 	if u, ok := l.inherited[lease.holder]; ok {
 		delete(l.inherited, lease.holder)
-		if lease.unheard.wasRestarted && (revision == 0 || revision == u.Revision) && !hasRecordAfter(g, lease.holder.Candidate, u.Sequence) {
+		if lease.unheard.wasRestarted && (revision == 0 || revision == u.Revision) && !g.MayShowSignAfter(lease.holder, u.Sequence) {
 			from := at - time.Duration(u.For)
 			lease.lastSeen, lease.unheard.from, lease.unrenewed.from = from, from, from
 			lease.inherited = &inheritedRenewal{revision: u.Revision, at: at - time.Duration(u.UnrenewedFor)}
@@ -143,14 +143,4 @@ func (l *leaseTracker) resumeCounts(g *view.Group, lease *candidateLease, at tim
 type inheritedRenewal struct {
 	revision uint64
 	at       time.Duration
-}
-
-// hasRecordAfter reports whether a newer record is a sign of a candidate, or begins a lease for it.
-func hasRecordAfter(g *view.Group, name string, sequence uint64) bool {
-	if k := g.Candidates[name]; k != nil && k.Spoke > sequence {
-		return true
-	}
-	return slices.ContainsFunc(g.LedBy(name), func(c *view.Component) bool {
-		return c.Term.Epoch > sequence || (c.Term.Notes != nil && c.Term.Notes.RepeatedBy > sequence)
-	})
 }

@@ -21,9 +21,12 @@ func (h *heartbeatHarness) stall(core *testCore, length time.Duration) {
 	h.run()
 }
 
-// takeOver starts another instance, which has loaded what the active one has stored.
-func (h *heartbeatHarness) takeOver(from *testCore) *testCore {
+// takeOver starts another instance, which has loaded what the active one has stored before some further reports.
+func (h *heartbeatHarness) takeOver(from *testCore, reports ...journal.Data) *testCore {
 	unheard := from.leases.unheardProcesses(h.coreTime())
+	for _, d := range reports {
+		h.report("", d)
+	}
 	next := &testCore{Core: NewCore(from.opts)}
 	h.cores = []*testCore{next}
 	h.startWatch(next)
@@ -108,4 +111,23 @@ func TestInheritedCountCutsNoLeaseShort(t *testing.T) {
 		h.advance(1)
 		require.Len(t, core.expiries, 1)
 	}
+}
+
+// The reports of a restarted process say nothing about the one that has the term (rule Restart).
+func TestTakeoversShareTheSilenceOfAFormerProcess(t *testing.T) {
+	h, core := newHeartbeatHarness(t, policy.External)
+	h.join("k1", "1")
+	h.health("k1", "pass", 1)
+	h.report("rest", &journal.Grant{Candidate: "k1", Session: "S1"})
+	h.confirmTerm(core)
+	h.advance(10 * time.Second)
+	h.join("k1", "2")
+	require.True(t, h.term(core).IsOfFormerProcess())
+
+	for run := range uint64(3) {
+		require.NotContains(t, core.leases.liveness.Stale, k1)
+		core = h.takeOver(core, &journal.Health{Candidate: "k1", Incarnation: "2", Check: "disk", Status: "pass", Run: run + 1})
+		h.advance(30 * time.Second)
+	}
+	require.Contains(t, core.leases.liveness.Stale, k1)
 }

@@ -64,7 +64,9 @@ func (c *Core) settlement(g *view.Group, now time.Time) journal.Event {
 // mayExceedPolicy reports whether a process may have a longer lease than that of the group's policy.
 func (l *leaseTracker) mayExceedPolicy(g *view.Group) bool {
 	isLonger := func(lease *candidateLease) bool {
-		return !lease.expired && l.duration(g, lease) > time.Duration(g.Policy.Lease.Duration)
+		duration := l.duration(g, lease)
+		mayLast := !lease.expired || l.updatedAt-lease.renewedAt < duration // the count may have missed a renewal
+		return mayLast && duration > time.Duration(g.Policy.Lease.Duration)
 	}
 	for name := range g.Candidates {
 		if slices.ContainsFunc(l.leases[candidateKey{g.Name, name}], isLonger) {

@@ -35,6 +35,25 @@ func (g *Group) formerProcessOf(t *Term) *formerProcess {
 	return t.notes().Former
 }
 
+// MayShowSignAfter reports whether a newer record can have been a sign of a process, or have begun a lease for it.
+// The candidate's last report may hide one of the process, unless that had been replaced before.
+func (g *Group) MayShowSignAfter(h Holder, sequence uint64) bool {
+	wasReplaced := false
+	for _, c := range g.LedBy(h.Candidate) {
+		t := c.Term
+		if g.Reporter(t) != h {
+			continue
+		}
+		if t.Epoch > sequence || t.notes().RepeatedBy > sequence {
+			return true
+		}
+		former := g.formerProcessOf(t)
+		wasReplaced = wasReplaced || (former != nil && former.ReplacedBy <= sequence)
+	}
+	k := g.Candidates[h.Candidate]
+	return k != nil && k.Spoke > sequence && (k.Incarnation == h.Incarnation || !wasReplaced)
+}
+
 // sortTermsAtJoin returns the components for whose terms the sender of a join speaks, and
 // leaves the candidate's other terms with its former process. It is called before k changes.
 func (f *recordApplier) sortTermsAtJoin(k *Candidate, d *journal.Join) (kept []*Component) {
