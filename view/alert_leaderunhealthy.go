@@ -3,6 +3,9 @@ package view
 import (
 	"cmp"
 	"time"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // illness is the time in which a component's leaders fail their checks. It belongs to the component,
@@ -51,6 +54,28 @@ func (g *Group) followLeaderHealth(c *Component, now time.Time) {
 	case !fails && i != nil:
 		if i.Until = cmp.Or(i.Until, now); c.HasEnded() || (k != nil && k.Rank == healthPass) {
 			i.Since = time.Time{}
+		}
+	}
+}
+
+// followSilentLeaders updates the illnesses that begin or end with a silence of all
+// candidates, since the record behind that may be about another component's candidate.
+func (f *recordApplier) followSilentLeaders() {
+	g := f.group
+	if g.Policy.Health.SilentLeader != policy.Yield || !g.has(feature.SilentIllness) {
+		return
+	}
+	isExcused := g.areObserversSilent() || g.areAllSilent((*Candidate).reportsHealth)
+	for _, k := range g.Candidates {
+		if k.Silent == nil {
+			continue
+		}
+		for _, c := range g.LedBy(k.Name) {
+			if c.handoverState().Illness.lasts() == isExcused {
+				g.followLeaderHealth(c, f.view.time)
+				c.isCachedHashValid = false
+				f.view.queue.add(g, c)
+			}
 		}
 	}
 }
