@@ -13,7 +13,6 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/alive"
@@ -192,8 +191,9 @@ func TestFollowLeavesAFrozenInstance(t *testing.T) {
 	_, err = conn.Subscribe("journald.>", func(m *nats.Msg) {
 		if m.Subject == "journald.api" && slices.Contains(m.Header["Prefer"], api.QuickKeepAlive) {
 			header := nats.Header{natsapi.StatusHeader: {"200"}, natsapi.NextHeader: {"journald.body.x.1"}, "Preference-Applied": {api.QuickKeepAlive}}
-			assert.NoError(t, m.RespondMsg(&nats.Msg{Header: header, Data: []byte(": still here\n\n")}))
-			opened.Add(1)
+			if m.RespondMsg(&nats.Msg{Header: header, Data: []byte(": still here\n\n")}) == nil {
+				opened.Add(1)
+			}
 		}
 	})
 	require.NoError(t, errors.Join(err, conn.Flush()))

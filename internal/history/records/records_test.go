@@ -96,8 +96,8 @@ func TestTimeSelectsRecordsAfterAnImport(t *testing.T) {
 	}
 	require.NoError(t, log.Import(t.Context(), old, 3, func(bool, uint64) {}))
 
-	since := func(hours time.Duration) (all []uint64) {
-		require.NoError(t, records.New(log).Each(t.Context(), records.Query{Since: start.Add(hours * time.Hour)}, func(r *journal.Record) bool {
+	since := func(hours int) (all []uint64) {
+		require.NoError(t, records.New(log).Each(t.Context(), records.Query{Since: start.Add(time.Duration(hours) * time.Hour)}, func(r *journal.Record) bool {
 			all = append(all, r.Sequence)
 			return true
 		}))
@@ -106,7 +106,7 @@ func TestTimeSelectsRecordsAfterAnImport(t *testing.T) {
 	require.Empty(t, since(12), "between the last record and the import")
 	_, err = log.Append(t.Context(), grant("new"))
 	require.NoError(t, err)
-	for hours, want := range map[time.Duration][]uint64{-1: {1, 2, 3, 4}, 2: {3, 4}, 12: {4}, 25: nil} {
+	for hours, want := range map[int][]uint64{-1: {1, 2, 3, 4}, 2: {3, 4}, 12: {4}, 25: nil} {
 		require.Equal(t, want, since(hours), "%d", hours)
 	}
 }

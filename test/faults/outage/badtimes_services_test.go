@@ -17,7 +17,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/google/uuid"
-	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -44,12 +44,20 @@ func newServices(t *testing.T, url string) (all []*service) {
 			"events":  {delay: 90 * time.Second, process: (*service).sendEvents, mayRestartIdle: true},
 		} {
 			s.t, s.group, s.url, s.log = t, fmt.Sprint(kind, "-", n), url, filepath.Join(t.TempDir(), "log")
-			assert.NoError(t, os.WriteFile(s.log, nil, 0o600))
+			require.NoError(t, os.WriteFile(s.log, nil, 0o600))
 			all = append(all, s)
 		}
 	}
 	slices.SortFunc(all, func(a, b *service) int { return strings.Compare(a.group, b.group) })
 	return all
+}
+
+// isFine fails the test for an error, on any goroutine.
+func (s *service) isFine(err error) bool {
+	if err != nil {
+		s.t.Error(s.group, err)
+	}
+	return err == nil
 }
 
 // run starts a process, and returns a function that kills it.
@@ -63,21 +71,21 @@ func (s *service) run(ctx context.Context, leads bool) (kill func()) {
 // work writes the log until ctx ends.
 func (s *service) work(ctx context.Context, mayWork func() bool) {
 	log, err := os.OpenFile(s.log, os.O_APPEND|os.O_WRONLY, 0)
-	if !assert.NoError(s.t, err) {
+	if !s.isFine(err) {
 		return
 	}
-	defer func() { assert.NoError(s.t, log.Close()) }()
+	defer func() { s.isFine(log.Close()) }()
 	for wait := time.Duration(0); sleep.For(ctx, wait); wait = poll {
 		if mayWork() {
 			_, err := fmt.Fprintln(log, time.Now().UnixMilli())
-			assert.NoError(s.t, err)
+			s.isFine(err)
 		}
 	}
 }
 
 func (s *service) hasWorkedIn(p span) bool {
 	text, err := os.ReadFile(s.log)
-	assert.NoError(s.t, err)
+	s.isFine(err)
 	return slices.ContainsFunc(strings.Fields(string(text)), func(line string) bool {
 		at, _ := strconv.ParseInt(line, 10, 64) // the last line may be incomplete
 		return at >= p.since.UnixMilli() && at <= p.until.Add(poll).UnixMilli()
@@ -89,7 +97,7 @@ func (s *service) works() bool { return s.hasWorkedIn(span{time.Now().Add(-time.
 func (s *service) runAgent(ctx context.Context, _ bool) {
 	dir := s.t.TempDir()
 	file, flag := filepath.Join(dir, "agent.yaml"), filepath.Join(dir, "works")
-	assert.NoError(s.t, os.WriteFile(file, fmt.Appendf(nil, `{group: %s, candidate: a, components: [web], address: "a:80",
+	s.isFine(os.WriteFile(file, fmt.Appendf(nil, `{group: %s, candidate: a, components: [web], address: "a:80",
 election: managed, probe: {off: true}, hooks: {onGranted: {command: [/usr/bin/touch, %[2]q]}, onRevoked: {command: [/bin/rm, -f, %[2]q]}}}`,
 		s.group, flag), 0o600))
 	defer program.Agent(s.t, "--server", s.url, "--config", file).Kill()
@@ -109,7 +117,7 @@ func (s *service) reportLock(ctx context.Context, leads bool) {
 	for serial, wait := 1, time.Duration(0); sleep.For(ctx, wait); serial++ {
 		request["serial"], wait = serial, time.Second
 		body, err := json.Marshal(request)
-		assert.NoError(s.t, err)
+		s.isFine(err)
 		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
 		text, err := client.Do(attempt, http.MethodPost, s.url+"/v1/groups/"+s.group+"/components/web/lock", body)
 		cancel()
@@ -117,7 +125,7 @@ func (s *service) reportLock(ctx context.Context, leads bool) {
 			Cursor       string `json:"cursor"`
 			AskAgainInMs int64  `json:"askAgainInMs"`
 		}
-		if err == nil && assert.NoError(s.t, json.Unmarshal(text, &answer)) {
+		if err == nil && s.isFine(json.Unmarshal(text, &answer)) {
 			request["cursor"], wait = answer.Cursor, time.Duration(answer.AskAgainInMs)*time.Millisecond
 		}
 	}
