@@ -108,6 +108,21 @@ func startLogging(t *testing.T, l *stream.Log, name string, targets map[string]p
 	return run(t, p)
 }
 
+func TestEarlyEventLeavesANewJournalTheNewestRules(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l := openLog(t)
+		lead(t, l, "rest", "s1", "a")
+		p, err := projector.New(projector.Config{
+			Instance: "p", Log: l, Lease: l.NewLease(5 * time.Second), Logger: slog.New(slog.DiscardHandler),
+			Settings: projector.Settings{Defaults: policy.Default()}, Finisher: func() string { return "" },
+			Connect: func(string, journal.Target) (projector.Target, error) { return nil, errors.ErrUnsupported },
+		})
+		require.NoError(t, err)
+		run(t, p).waitActive(t)
+		p.Read(func(v *view.View) { require.Equal(t, view.Rules, v.Rules()) })
+	})
+}
+
 // run runs a projector until the end of the test.
 func run(t *testing.T, p *projector.Projector) *running {
 	ctx, cancel := context.WithCancel(t.Context())
