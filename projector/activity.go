@@ -20,7 +20,7 @@ const (
 	// activityTimeout is short, since a takeover or a shutdown waits for it.
 	activityTimeout = 100 * time.Millisecond
 
-	// After a takeover the time is stored each second, so that instances which run only briefly add up their counts.
+	// After a break the time is stored each second, so that short periods of activity add up.
 	storeOftenFor = 15 * time.Second
 
 	// minOutage is the longest time between two active instances that is only a handover.
@@ -30,13 +30,11 @@ const (
 // shareActivity keeps the time fresh. A standby loads it in advance, since the bucket may
 // have no leader at a failover.
 func (p *Projector) shareActivity(ctx context.Context) {
-	syncedAt, passiveAt := time.Now(), time.Now()
-	for sleep.For(ctx, time.Second) {
-		isActive := p.Status().Active
-		if !isActive {
-			passiveAt = time.Now()
-		}
-		if time.Since(syncedAt) >= observer.SaveInterval || (isActive && time.Since(passiveAt) < storeOftenFor) {
+	for syncedAt := time.Now(); sleep.For(ctx, time.Second); {
+		p.mu.RLock()
+		isActive, sinceBreak := p.core.Active(), p.now().Sub(p.core.breaks.ResumedAt())
+		p.mu.RUnlock()
+		if time.Since(syncedAt) >= observer.SaveInterval || (isActive && sinceBreak < storeOftenFor) {
 			syncedAt = time.Now()
 			p.syncActivity(ctx, isActive, observer.SaveInterval)
 		}

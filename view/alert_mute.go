@@ -23,9 +23,19 @@ func (d *decider) unmuteAlerts() {
 	if !d.hasListened(a.Since, 0, time.Duration(d.group.Policy.LeaderlessAfter)) {
 		return // its service may be back, and have yet to be heard
 	}
+	if isPage(a.Name) && d.component != nil && !d.isAudit && d.isOnTrial() {
+		return
+	}
 	order := newOrderFromJournald("the mute is over, and the alert is still open")
 	d.decidedEvents = []journal.Data{&journal.Unmute{Alert: a.Name, Order: order, Decision: &journal.Decision{}}}
 	d.causeSequences = []uint64{a.MutedBy, a.Sequence}
+}
+
+// isOnTrial reports whether a healthy leader works, and its page only waits for the end of its trial.
+func (d *decider) isOnTrial() bool {
+	c := d.component
+	return d.group.isLed(c) && !c.IsSilent() && d.holdsLease() && d.isLeaderHealthy() && !c.handoverState().Failures.IsLoop() &&
+		!d.hasPassedTrial()
 }
 
 func (f *recordApplier) unmuteAlert(d *journal.Unmute) judgement {

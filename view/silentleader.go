@@ -169,6 +169,8 @@ func (d *decider) lastSign() time.Time {
 	heard := live.Stale[holder]
 	if live.Proven != nil && !live.Proven(holder).IsZero() {
 		heard = earliest(heard, live.Proven(holder))
+	} else if live.Since.Sub(heard) > clockTolerance {
+		return g.lastRecordedSign(d.component) // the instances before have not heard it either
 	} else if heard.Sub(live.Since) < clockTolerance {
 		// This instance has never heard it, and the one before had not found it silent.
 		heard = cmp.Or(live.LastActive, live.Since).Add(-time.Duration(g.Policy.Health.StaleAfter))

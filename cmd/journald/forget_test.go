@@ -155,14 +155,16 @@ func TestAddressReturnsAfterTheGoodbyeOfAnOlderVersion(t *testing.T) {
 		virtual.Run(t, name, func(t *testing.T) {
 			r := newRegistry(t)
 			object := r.addGroup("shop", "web", quickPolicy())
-			r.startAfter(8)
-			r.play("%s; a leads shop/web 1; %s; wait 70s", agentJoins, agentLeaves)
+			r.restart()
+			r.play("%s; a leads shop/web 1; wait 1s", agentJoins)
+			r.standByFor(8)
+			r.play("%s; wait 70s", agentLeaves)
 			require.Equal(t, "a:80", shownIn(object, "web"))
 
 			var goodbye []journal.Event
 			r.journald.Projector.ReadLive(func(v *view.View, now time.Time, live view.Liveness) {
 				epoch, _ := v.Projector()
-				goodbye = v.Group("shop").Proposals(v.Component("shop", "web"), now, live)[0].Events("projector/one", epoch, now)
+				goodbye = v.Group("shop").Proposals(v.Component("shop", "web"), now, live)[0].Events("projector/other", epoch, now)
 			})
 			_, err := r.journald.Log.Append(t.Context(), goodbye...)
 			require.NoError(t, err)

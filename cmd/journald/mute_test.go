@@ -11,7 +11,6 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/query"
-	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -101,11 +100,8 @@ func TestMuteIsRefused(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRegistry(t)
 		r.addGroup("bank", "web", quickPolicy("withdraw"))
-		r.startAfter(9)
+		r.restart()
 		r.play("a leads shop/web 1; a leads bank/web 1")
-		requireExit(t, r.try("alice mute shop --for 1h"), 1, upgrade.Command)
-		requireExit(t, r.try("alice publish mute shop until=2100-01-01T00:00:00Z reason=x"), cli.ExitConflict, upgrade.Command)
-		r.play("root finish-upgrade")
 		requireExit(t, r.try("alice mute shop"), cli.ExitUsage, "must have an end")
 		requireExit(t, r.try("a mute shop/web --for 1h"), cli.ExitUsage, "order")
 		requireExit(t, r.try("alice mute shop/wbe --for 1h"), 1, "web")

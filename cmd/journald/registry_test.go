@@ -78,6 +78,12 @@ func (r *registry) addTarget(group string, spec journal.Target) *sim.Target {
 
 // restart also starts journald for the first time.
 func (r *registry) restart() {
+	r.reopen()
+	require.NoError(r.t, r.journald.WaitUntilActive(r.t.Context()))
+	virtual.Advance(time.Second)
+}
+
+func (r *registry) reopen() {
 	stop := func() {
 		http.DefaultClient.CloseIdleConnections()
 		require.NoError(r.t, r.journald.Close())
@@ -90,8 +96,6 @@ func (r *registry) restart() {
 	var err error
 	r.journald, err = node.Open(r.t.Context(), r.config)
 	require.NoError(r.t, err)
-	require.NoError(r.t, r.journald.WaitUntilActive(r.t.Context()))
-	virtual.Advance(time.Second)
 }
 
 // try runs a command line that begins with the name of an identity.
