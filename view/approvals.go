@@ -98,7 +98,9 @@ func (f *recordApplier) addPendingOrder() judgement {
 	isExpired := func(p PendingOrder) bool { return !p.Until.After(f.view.time) }
 	f.view.queue.add(g, nil) // for rule OrderDropped
 	for i := range g.Pending {
-		f.view.queue.add(g, g.Components[g.Pending[i].Component])
+		if c := g.Components[g.Pending[i].Component]; c != f.component || !f.createdComponent { // or it is removed again
+			f.view.queue.add(g, c)
+		}
 	}
 	g.Pending = slices.DeleteFunc(g.Pending, isExpired)
 	if len(g.Pending) >= maxPendingOrders {

@@ -141,3 +141,11 @@ func TestRepeatedEventOfAnotherPrincipal(t *testing.T) {
 		require.Equal(t, view.Duplicate, apply("g", "1", "token:alice", &journal.Pause{}))
 	}
 }
+
+func TestPendingOrdersLeaveNoComponentToAlertAbout(t *testing.T) {
+	const forget = "withdraw ends=true actor=alice by=operator/alice"
+	s := playScript(t, `policy approvals.orders=["withdraw"]; `+forget+"; "+forget)
+	require.Len(t, s.group().Pending, 2)
+	require.NoError(t, s.Play("decide; wait 20m; decide"))
+	require.Empty(t, s.group().Components)
+}
