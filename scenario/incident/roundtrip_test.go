@@ -24,7 +24,10 @@ func TestScenarioRoundTrip(t *testing.T) {
 	unrecorded := []string{
 		"a-candidate-that-lives-again-is-elected",
 		"a-newcomer-ends-a-common-silence",
+		"a-quick-restart-hides-no-death",
 		"a-restart-is-no-all-clear",
+		"a-restarted-leader-ignores-its-order",
+		"a-silent-leader-is-left-alone",
 		"a-slow-stop-costs-no-other-leader",
 		"a-transfer-goes-before-a-confirm-timeout",
 		"a-transfer-passes-over-a-dead-standby",
@@ -33,6 +36,7 @@ func TestScenarioRoundTrip(t *testing.T) {
 		"an-expired-order-delays-no-confirm-timeout",
 		"crashed-leader-is-restarted-at-once",
 		"dead-standby-under-a-long-lease",
+		"the-only-successor-dies-in-a-pause",
 	}
 	for name, file := range scenariofiles.Find(t, scenariofiles.All) {
 		if slices.Contains(unrecorded, path.Base(name)) {
