@@ -226,6 +226,7 @@ func TestFreezeInAPollRestartsLeases(t *testing.T) {
 		thawed := time.Now()
 		r.waitLeader(t, "k2")
 		require.GreaterOrEqual(t, time.Since(thawed), leaseDuration, "the leader gets a whole lease to come back")
+		require.Equal(t, 1, r.Status().Stalls.Count)
 	})
 }
 
