@@ -281,6 +281,9 @@ func startNode(options *server.Options) (*server.Server, error) {
 // listenInMemory takes the place of a server's socket in virtual time. It
 // returns the port, which it chooses if that is 0.
 func listenInMemory(node *server.Server, port int) (int, error) {
+	if port != 0 {
+		virtual.Advance(0) // a stopped server's listener closes in the background
+	}
 	listener, err := network.Simulated().Listen(net.JoinHostPort(loopback, strconv.Itoa(port)))
 	if err != nil {
 		return 0, err

@@ -4,7 +4,6 @@ package crash_test
 
 import (
 	"errors"
-	"net"
 	"net/http"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -81,10 +81,12 @@ type natsServer struct {
 
 func newNATS(t *testing.T) *natsServer {
 	t.Helper()
+	ports, err := testenv.FreePorts(1)
+	require.NoError(t, err)
 	n := &natsServer{t: t, options: &server.Options{
 		ServerName:         "n1",
 		Host:               "127.0.0.1",
-		Port:               server.RANDOM_PORT,
+		Port:               ports[0],
 		JetStream:          true,
 		StoreDir:           t.TempDir(),
 		SyncAlways:         true,
@@ -94,7 +96,6 @@ func newNATS(t *testing.T) *natsServer {
 		NoSigs:             true,
 	}}
 	n.start()
-	n.options.Port = n.server.Addr().(*net.TCPAddr).Port
 	t.Cleanup(n.stop)
 	return n
 }
