@@ -425,8 +425,13 @@ func (s *Store) makeRoom(ctx context.Context, objects jetstream.ObjectStore, nex
 		return err
 	}
 
+	// The bucket keeps the size with which it was created, also when the journal's limit rises.
+	bucket, err := s.js.Stream(ctx, "OBJ_"+Bucket)
+	if err != nil {
+		return fmt.Errorf("read the size of the snapshots' bucket: %w", err)
+	}
 	// Leave a tenth of the space for the object store's own data.
-	room := uint64(s.opts.MaxBytes) / 10 * 9 //nolint:gosec // New has checked that it is positive
+	room := min(uint64(s.opts.MaxBytes), uint64(bucket.CachedInfo().Config.MaxBytes)) / 10 * 9 //nolint:gosec // -1 is no limit
 	for _, old := range snapshotsToRemove(snapshots, next, room) {
 		if err := objects.Delete(ctx, old.Name()); err != nil {
 			return fmt.Errorf("remove the snapshot at %d: %w", old.Sequence, err)

@@ -3,6 +3,8 @@ package archive_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/view"
 )
@@ -104,6 +107,37 @@ func TestSnapshotCarriesTheIdentityOfItsJournal(t *testing.T) {
 	w.store = storeOf(shorter, identity.New())
 	require.Zero(t, w.newestView().Sequence())
 	require.Contains(t, w.logs.String(), id.Describe())
+}
+
+func TestSnapshotsFitTheirBucketAfterTheLimitRose(t *testing.T) {
+	w := newTestArchive(t)
+	w.append(100)
+	useLimit := func(limit int64) {
+		var err error
+		w.store, err = archive.New(w.log.JetStream(), archive.Options{Records: w.log, MaxBytes: limit, Logger: w.logger})
+		require.NoError(t, err)
+	}
+	useLimit(1 << 20)
+	w.saveAt(100)
+
+	useLimit(100 << 20)
+	var last uint64
+	for range 6 { // each snapshot is 60 kB larger
+		var joins []journal.Event
+		for range 100 {
+			address := make([]byte, 600)
+			_, _ = rand.Read(address) // it never fails
+			joins = append(joins, journal.Event{ID: rand.Text(), Source: "test", Group: "g", Time: time.Now(), Data: &journal.Join{
+				Candidate: rand.Text(), Incarnation: "1", Components: []string{"c"}, Address: base64.StdEncoding.EncodeToString(address),
+			}})
+		}
+		acks, err := w.log.Append(t.Context(), joins...)
+		require.NoError(t, err)
+		last = acks[len(acks)-1].Sequence
+		w.saveAt(last)
+	}
+	require.Equal(t, last, w.newestView().Sequence())
+	require.Less(t, len(w.list()), 7)
 }
 
 // A snapshot of another version of the view is skipped without a log message.
