@@ -33,16 +33,16 @@ var (
 	}, (*loopdisk.Disk).Thaw}
 )
 
-// testDisk reproduces druid #20838: the leader's disk rejects writes while a
-// healthy node stands by.
+// testDisk reproduces druid #20838: the volume of the leader's task directory rejects
+// writes while a healthy node stands by. The extension has its default settings.
 func testDisk(t *testing.T, role string, faults ...fault) {
 	c := newCluster(t)
 	disks := map[*node]*loopdisk.Disk{}
 	for _, name := range []string{"a", "b"} {
 		disk := loopdisk.New(t, 32, 1024)
-		n := c.node(name, role, disk.Path())
+		n := c.node(name, role, t.TempDir())
 		disks[n] = disk
-		n.start(settings{"druid.journald.diskPaths": `["` + disk.Path() + `"]`})
+		n.start(settings{"druid.indexer.task.baseTaskDir": disk.Path()})
 	}
 	for _, f := range faults {
 		for _, n := range c.nodes {

@@ -8,11 +8,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.druid.metadata.MetadataStorageTablesConfig;
 import org.apache.druid.metadata.SQLMetadataConnector;
 import org.skife.jdbi.v2.DBI;
+import org.skife.jdbi.v2.exceptions.StatementException;
 
 /**
- * Fails if the metadata database does not answer this node.
+ * Fails if the metadata database does not answer this node, or takes no writes from it.
  *
  * <p>A query that hangs is abandoned, because its connection may stay silent
  * long after the database is back. The size of the pool limits such queries.
@@ -29,16 +31,32 @@ final class DatabaseCheck implements LeadershipHealthCheck {
   }
 
   /**
-   * Returns a trivial query on a second connector of Druid's, which has the same
-   * settings and its own pool. A slow database exhausts the pool of the leader
-   * alone, so a wait for that pool would look like the leader's own fault.
+   * Returns a query on a second connector of Druid's, which has the same settings
+   * and its own pool. A slow database exhausts the pool of the leader alone, so a
+   * wait for that pool would look like the leader's own fault.
    */
   static Callable<?> query(Injector injector) {
-    SQLMetadataConnector connector =
-        injector.getInstance(injector.getInstance(SQLMetadataConnector.class).getClass());
+    return query(
+        injector.getInstance(injector.getInstance(SQLMetadataConnector.class).getClass()),
+        injector.getInstance(MetadataStorageTablesConfig.class).getConfigTable());
+  }
+
+  /** Returns an update of no row, which a database that is read-only refuses. */
+  static Callable<?> query(SQLMetadataConnector connector, String table) {
     DBI database = connector.getDBI();
-    String sql = connector.getValidationQuery();
-    return () -> database.withHandle(handle -> handle.select(sql));
+    String update = "UPDATE " + table + " SET name = name WHERE 1 = 0";
+    return () ->
+        database.withHandle(
+            handle -> {
+              try {
+                return handle.update(update);
+              } catch (StatementException e) {
+                if (connector.tableExists(handle, table)) {
+                  throw e;
+                }
+                return 0; // the database answers, and Druid has yet to create its tables
+              }
+            });
   }
 
   @Override

@@ -13,13 +13,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.stream.Collectors;
 
 /** Fails if one of the directories has too little space, or takes no writes. */
 final class DiskCheck implements LeadershipHealthCheck {
   private static final int PROBE_BYTES = 4096;
 
-  private final List<Path> paths;
+  private final Set<Path> paths = new CopyOnWriteArraySet<>();
+  private final List<Path> druidPaths;
   private final double minFreePercent;
   private final boolean writeProbe;
   private final String probe;
@@ -30,7 +33,8 @@ final class DiskCheck implements LeadershipHealthCheck {
    * @param owner names the probe's file, so that nodes may share a directory
    */
   DiskCheck(JournaldConfig config, String owner) {
-    paths = config.diskPaths.stream().map(Path::of).collect(Collectors.toList());
+    config.diskPaths.stream().map(Path::of).forEach(paths::add);
+    druidPaths = config.druidPaths.stream().map(Path::of).collect(Collectors.toList());
     minFreePercent = config.minFreeDiskPercent;
     writeProbe = config.writeProbe;
     probe = ".journald-probe-" + owner.replaceAll("[^A-Za-z0-9.-]", "_");
@@ -38,6 +42,9 @@ final class DiskCheck implements LeadershipHealthCheck {
 
   @Override
   public String getUnhealthyReason() throws IOException {
+    // Druid makes a directory when it needs it, and a node may lack one or only read it.
+    // So it counts from the first run that finds it writable, which a full disk still is.
+    druidPaths.stream().filter(Files::isDirectory).filter(Files::isWritable).forEach(paths::add);
     for (Path path : paths) {
       if (!Files.isDirectory(path)) {
         return path + " is not a directory";

@@ -15,13 +15,16 @@ public final class JournaldConfig {
   /** Directories that the node writes to. */
   @JsonProperty List<String> diskPaths = List.of(System.getProperty("java.io.tmpdir"));
 
+  /** Without {@link #diskPaths}: those that Druid's settings name, perhaps for other services. */
+  List<String> druidPaths = List.of();
+
   /** A disk with less space free fails the check. */
   @JsonProperty double minFreeDiskPercent = 5;
 
   /** Whether a small file is written and synced. Only this finds a disk that is read-only. */
   @JsonProperty boolean writeProbe = true;
 
-  /** Whether the node checks that the metadata database answers it. */
+  /** Whether the node checks that the metadata database takes its writes. */
   @JsonProperty boolean databaseProbe = true;
 
   /** The time between two runs of a check. One whose result is new is run again after 1 s. */

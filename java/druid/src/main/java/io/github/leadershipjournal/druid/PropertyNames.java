@@ -3,6 +3,7 @@ package io.github.leadershipjournal.druid;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.google.inject.ProvisionException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Consumer;
@@ -26,9 +27,11 @@ final class PropertyNames {
 
   private final Properties resolved = new Properties(); // by own name
   private final Map<String, String> written = new HashMap<>(); // second names, by own name
+  private final List<String> druidPaths;
 
   /** The other prefix belongs to Druid, so a name there that has no effect is only warned of. */
   PropertyNames(Properties all, Consumer<String> warnings) {
+    druidPaths = DruidPaths.in(all);
     for (String name : all.stringPropertyNames()) {
       String value = all.getProperty(name);
       if (name.startsWith(OWN)) {
@@ -58,9 +61,12 @@ final class PropertyNames {
    */
   JournaldConfig read(JsonConfigurator configurator) {
     try {
-      return configurator
-          .configurate(resolved, JournaldConfig.PREFIX, JournaldConfig.class)
-          .validated();
+      JournaldConfig config =
+          configurator.configurate(resolved, JournaldConfig.PREFIX, JournaldConfig.class);
+      if (!resolved.containsKey(OWN + "diskPaths")) {
+        config.druidPaths = druidPaths;
+      }
+      return config.validated();
     } catch (JournaldConfig.Refusal e) {
       throw refusal(e.property, e.getMessage());
     } catch (ProvisionException e) {

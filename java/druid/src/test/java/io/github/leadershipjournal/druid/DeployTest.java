@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Properties;
 import javax.validation.Validation;
 import org.apache.druid.guice.JsonConfigurator;
@@ -32,6 +31,6 @@ class DeployTest {
                 new DefaultObjectMapper(), Validation.buildDefaultValidatorFactory().getValidator())
             .configurate(properties, JournaldConfig.PREFIX, JournaldConfig.class)
             .validated();
-    assertEquals(List.of("/var/druid", "/tmp"), config.diskPaths);
+    assertEquals(5, config.minFreeDiskPercent);
   }
 }

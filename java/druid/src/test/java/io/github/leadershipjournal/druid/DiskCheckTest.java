@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +52,23 @@ class DiskCheckTest {
     assertThrows(IOException.class, () -> run(readOnly));
     config.writeProbe = false;
     assertNull(run(readOnly));
+  }
+
+  @Test
+  void aDirectoryOfDruidsCountsOnceItExists() throws IOException {
+    Path tasks = dir.resolve("tasks");
+    Properties all = new Properties();
+    all.setProperty("druid.indexer.task.baseTaskDir", tasks.toString());
+    all.setProperty("druid.storage.type", "s3");
+    all.setProperty("druid.storage.storageDirectory", "/proc/self");
+    config.druidPaths = DruidPaths.in(all);
+    assertEquals(List.of(tasks.toString()), config.druidPaths);
+    DiskCheck check = new DiskCheck(config, "a");
+    assertNull(check.getUnhealthyReason());
+    Files.createDirectory(tasks);
+    assertNull(check.getUnhealthyReason());
+    Files.delete(tasks);
+    assertEquals(tasks + " is not a directory", check.getUnhealthyReason());
   }
 
   private String run(Path... paths) throws IOException {
