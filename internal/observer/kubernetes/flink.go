@@ -1,11 +1,11 @@
 package kubernetes
 
 import (
-	"context"
 	"maps"
 	"path"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 )
@@ -18,37 +18,23 @@ const (
 	flinkObjectSuffix = "-cluster-config-map"
 )
 
-// reserveFlinkClusterName checks whether o is the ConfigMap of a Flink cluster
-// and, if so, reserves the cluster's name for the namespace of l. It reports
-// whether the lock may be tracked.
+// nameFlinkCluster gives l the name of its Flink cluster, if o is the ConfigMap of one. The caller must hold t.mu.
 //
-// The journal names a Flink cluster by its cluster id alone, which is unique
-// only within a namespace. The leaders of two clusters with the same id would
-// be mixed up, so the first one wins, and the other is logged once and ignored.
-//
-// The caller must hold t.mu.
-func (t *lockTracker) reserveFlinkClusterName(l *lock, o *kubewire.Object) bool {
+// The name is the cluster id, which is unique only within a namespace. So a later cluster with the
+// same id is named ID.NAMESPACE, and stays so when the first one goes, since that name has another history.
+func (t *lockTracker) nameFlinkCluster(l *lock, o *kubewire.Object) {
 	name := o.Metadata.Labels[flinkClusterLabel]
-	isFlink := o.Metadata.Labels[flinkTypeLabel] == flinkType &&
-		strings.HasSuffix(l.id.name, flinkObjectSuffix)
-	if !isFlink || name == "" {
-		return true // an ordinary lock
+	if name == "" || o.Metadata.Labels[flinkTypeLabel] != flinkType || !strings.HasSuffix(l.id.name, flinkObjectSuffix) {
+		return
 	}
 
-	if namespace, taken := t.flinkNamespaces[name]; taken && namespace != l.id.namespace {
-		if !t.duplicateFlinkClusters[l.id] {
-			t.duplicateFlinkClusters[l.id] = true
-			t.source.logger.ErrorContext(context.WithoutCancel(t.queue.ctx),
-				"a Flink cluster is not observed, because another one has the same name; give them different values of kubernetes.cluster-id",
-				"cluster", name, "namespace", l.id.namespace, "observedNamespace", namespace)
-		}
-		return false
+	qualified := validname.Shorten(name+"."+l.id.namespace, "-")
+	if namespace, isTaken := t.flinkNamespaces[name]; t.knownGroups[qualified] || (isTaken && namespace != l.id.namespace) {
+		name, t.knownGroups[qualified] = qualified, true
 	}
-
 	t.flinkNamespaces[name] = l.id.namespace
 	l.flinkCluster = name
 	l.keepsAuditLogNames = t.locksFromAuditLog[observer.Key{Group: l.id.namespace, Component: l.component()}]
-	return true
 }
 
 // hasFlinkCluster reports whether a lock of this Flink cluster is known. The

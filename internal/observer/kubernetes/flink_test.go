@@ -13,9 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
-	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
-	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 )
 
@@ -42,15 +40,26 @@ func TestEachFlinkClusterIsAGroup(t *testing.T) {
 		c.flink(fmt.Sprint("flink-", n), fmt.Sprint("jm-", n), time.Now())
 	}
 	selection := kubernetes.Selection{Namespaces: []string{c.namespace, other.namespace}, Selector: "type=flink-native-kubernetes"}
-	j, log := observertest.InMemory(t), &testenv.LogBuffer{}
-	source, err := kubernetes.New(c.config, selection, slog.New(slog.NewTextHandler(log, nil)))
+	j := observertest.InMemory(t)
+	source, err := kubernetes.New(c.config, selection, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	j.Run(source)
+	stop := j.Run(source)
 	for n := range clusters {
 		j.AwaitLeader(fmt.Sprint("flink-", n), "restserver", fmt.Sprint("jm-", n))
 	}
 
 	other.flink("flink-7", "namesake", time.Now())
-	wait.Until(t, "the conflict is logged", func() bool { return log.Contains("another one has the same name", "flink-7") })
-	require.Len(t, j.Terms(), clusters)
+	namesake := "flink-7." + other.namespace
+	j.AwaitLeader(namesake, "restserver", "namesake")
+	require.Equal(t, "jm-7", j.Leader("flink-7", "restserver"))
+	require.Len(t, j.Terms(), clusters+1)
+
+	stop()
+	require.NoError(t, c.clients.CoreV1().ConfigMaps(c.namespace).Delete(t.Context(), "flink-7-cluster-config-map", metav1.DeleteOptions{}))
+	j.Run(source)
+	j.AwaitLeader("flink-7", "restserver", "")
+	require.NoError(t, other.clients.CoreV1().ConfigMaps(other.namespace).Delete(t.Context(), "flink-7-cluster-config-map", metav1.DeleteOptions{}))
+	other.flink("flink-7", "redeployed", time.Now())
+	j.AwaitLeader(namesake, "restserver", "redeployed")
+	require.Empty(t, j.Leader("flink-7", "restserver"))
 }

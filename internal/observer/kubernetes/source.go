@@ -134,6 +134,9 @@ func (s *Source) Observe(ctx context.Context, recorder *observer.Recorder) error
 
 	t := newTracker(s, q, &saved)
 	t.locksFromAuditLog = flinkLocksFromAuditLog(recorded)
+	for _, key := range recorded {
+		t.knownGroups[key.Group] = true
+	}
 	c := &outageRecorder{provenUntil: saved.ProvenUntil, source: s, recorder: recorder, lockTracker: t, interruptedAt: saved.lastObservedAt}
 	c.holders = &holderPoller{tracker: t, missing: map[observer.Key]*holderSearch{}}
 	for _, query := range s.queries() {

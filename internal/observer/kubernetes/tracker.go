@@ -47,29 +47,29 @@ type lockTracker struct {
 	locksFromAuditLog map[observer.Key]bool      // see flinkLocksFromAuditLog
 	savedSkews        map[string]policy.Duration // see resumePosition
 
-	mu                     sync.Mutex
-	clock                  serverClock
-	locks                  map[objectID]*lock
-	flinkNamespaces        map[string]string // namespace of each Flink cluster
-	patroniObjects         map[objectID]patroniObject
-	hasFound               bool              // there has been a lock
-	duplicateFlinkClusters map[objectID]bool // Flink clusters that are ignored because their name is taken
+	mu              sync.Mutex
+	clock           serverClock
+	locks           map[objectID]*lock
+	flinkNamespaces map[string]string // namespace of each Flink cluster
+	patroniObjects  map[objectID]patroniObject
+	hasFound        bool            // there has been a lock
+	knownGroups     map[string]bool // those with elections at the start, and those that nameFlinkCluster has made
 }
 
 func newTracker(s *Source, q *queue, saved *resumePosition) *lockTracker {
 	t := &lockTracker{
-		source:                 s,
-		queue:                  q,
-		podFinder:              &podFinder{source: s, refusedAt: map[string]time.Time{}},
-		began:                  time.Now(),
-		searches:               make(chan struct{}, maxConcurrentSearches),
-		locks:                  map[objectID]*lock{},
-		flinkNamespaces:        map[string]string{},
-		duplicateFlinkClusters: map[objectID]bool{},
-		patroniObjects:         map[objectID]patroniObject{},
-		hasFound:               saved.hasFound,
-		savedSkews:             saved.Skews,
-		clock:                  savedClock(saved),
+		source:          s,
+		queue:           q,
+		podFinder:       &podFinder{source: s, refusedAt: map[string]time.Time{}},
+		began:           time.Now(),
+		searches:        make(chan struct{}, maxConcurrentSearches),
+		locks:           map[objectID]*lock{},
+		flinkNamespaces: map[string]string{},
+		knownGroups:     map[string]bool{},
+		patroniObjects:  map[objectID]patroniObject{},
+		hasFound:        saved.hasFound,
+		savedSkews:      saved.Skews,
+		clock:           savedClock(saved),
 	}
 	maps.Copy(t.flinkNamespaces, saved.FlinkNamespaces)
 	return t
@@ -144,8 +144,8 @@ func (t *lockTracker) handleUpdate(f *watchFeed, o *kubewire.Object, how deliver
 		if how == savedRevisionList {
 			l.skew = time.Duration(t.savedSkews[id.String()])
 		}
-		if f.query.selectsFlink && !t.reserveFlinkClusterName(l, o) {
-			return
+		if f.query.selectsFlink {
+			t.nameFlinkCluster(l, o)
 		}
 		t.locks[id], t.hasFound = l, true
 	case revisionOf(o) == l.revision:
@@ -472,7 +472,6 @@ func (t *lockTracker) handleDeletion(f *watchFeed, o *kubewire.Object, how deliv
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	id := f.objectID(o)
-	delete(t.duplicateFlinkClusters, id)
 	delete(t.patroniObjects, id)
 	l := t.locks[id]
 	if l == nil {
@@ -494,16 +493,10 @@ func (t *lockTracker) removeLock(l *lock, at time.Time, how deliveryMode) {
 
 // skipped describes what the observer leaves out, although nobody has excluded it.
 func (t *lockTracker) skipped() string {
-	var parts []string
 	if refused := t.podFinder.refusedResources(); len(refused) > 0 {
-		parts = append(parts, strings.Join(refused, ", ")+", for lack of a right that `journald observe rights` prints")
+		return strings.Join(refused, ", ") + ", for lack of a right that `journald observe rights` prints"
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if len(t.duplicateFlinkClusters) > 0 {
-		parts = append(parts, "a Flink cluster whose name is taken, which the log names")
-	}
-	return strings.Join(parts, ", and ")
+	return ""
 }
 
 func (t *lockTracker) hasFoundLock() bool {
