@@ -36,6 +36,7 @@ type harness struct {
 	tb        testing.TB
 	url       string
 	handler   http.Handler
+	server    *server.Server
 	log       *stream.Log
 	projector *projector.Projector
 	registry  prometheus.Gatherer
@@ -186,7 +187,7 @@ func start(tb testing.TB, o options) *harness {
 	})
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, n.Close()) })
-	h.url, h.handler, h.projector = "http://"+n.Address(), n.Server.Handler(), n.Projector
+	h.url, h.handler, h.server, h.projector = "http://"+n.Address(), n.Server.Handler(), n.Server, n.Projector
 	h.seals = ledger.New(h.log.JetStream(), 1)
 	h.until("the projector has started", func() bool { s := h.projector.Status(); return s.CaughtUp && (s.Active || s.TakeoverError != nil) })
 	for group := range o.settings.Groups {

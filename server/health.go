@@ -160,10 +160,10 @@ func (s *Server) checkLog() readinessCheck {
 	switch refusesChanges, refusesReports := size.Refuses(); {
 	case refusesChanges, s.service.HasRefusedChange():
 		c.ok, c.isOptional, c.isCritical = false, true, true
-		c.detail += ": full, it refuses changes of leadership; raise nats.maxBytes and nats.maxStore"
+		c.detail += ": full, it refuses changes of leadership; " + api.FullJournalRemedy
 	case refusesReports:
 		c.ok, c.isOptional = false, true
-		c.detail += ": nearly full, it refuses events; raise nats.maxBytes and nats.maxStore"
+		c.detail += ": nearly full, it refuses routine reports; " + api.FullJournalRemedy
 	}
 	return c
 }

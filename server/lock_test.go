@@ -393,7 +393,7 @@ func TestLockStories(t *testing.T) {
 			require.Equal(t, http.StatusInsufficientStorage, c.send().status)
 			s.percentFull.Store(96)
 			virtual.Advance(2 * time.Second)
-			require.Contains(t, c.ask().Warning, "health report")
+			require.NotContains(t, c.ask().Warning, "health report")
 			s.shows("c:1")
 		},
 		"another spelling or kind of lock is named": func(t *testing.T, s *lockStory) {

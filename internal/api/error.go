@@ -141,6 +141,9 @@ func AsError(ctx context.Context, logger *slog.Logger, err error) *Error {
 	return Unavailable("the journal can't be reached")
 }
 
+// FullJournalRemedy tells an operator how to give the journal more room.
+const FullJournalRemedy = "enlarge the disk, or raise nats.maxBytes and nats.maxStore if they are set, and restart"
+
 // fullDetail names the limit behind a [journal.ErrFull].
 func fullDetail(err error) string {
 	for _, limit := range []error{refusal.ErrAccountFull, refusal.ErrServerFull} {
@@ -148,7 +151,7 @@ func fullDetail(err error) string {
 			return limit.Error()
 		}
 	}
-	return "the journal is full; raise nats.maxBytes and nats.maxStore"
+	return "the journal is full; " + FullJournalRemedy
 }
 
 // Unavailable returns a 503 that asks the client to retry.

@@ -16,6 +16,9 @@ import (
 type Journal struct {
 	Log journal.Log
 
+	// Admit returns an error while the journal has no room for events. It may be nil.
+	Admit func(context.Context, []journal.Event) error
+
 	// Read calls a function with the current view. The function must not
 	// keep the view.
 	Read func(func(*view.View))

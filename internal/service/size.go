@@ -52,9 +52,8 @@ const (
 	// journal counts as unreachable.
 	unreachableAfter = 10 * time.Second
 
-	// Events are refused if the journal is fuller than these percentages.
-	// Events on which no election depends are refused first. The rest of
-	// the space is for the projector's decisions.
+	// The space between these percentages is the reserve, which the groups share for events
+	// on which an election depends. The rest is for the projector's decisions.
 	maxPercentForReports = 95
 	maxPercentForEvents  = 99
 
@@ -78,10 +77,11 @@ type journalSizeSampler struct {
 	err              error     // error of the last read
 	bytesSinceSample uint64    // estimated bytes admitted since sampledAt
 	refusedChangeAt  time.Time // when a change of leader last found no room
+	reserve          reserve
 }
 
 func newSizeSampler(read func(context.Context) (JournalSize, error), clock *viewAgeTracker) *journalSizeSampler {
-	return &journalSizeSampler{readSize: read, viewAge: clock}
+	return &journalSizeSampler{readSize: read, viewAge: clock, reserve: reserve{}}
 }
 
 // run takes a sample every sampleInterval until ctx ends.
@@ -117,6 +117,9 @@ func (s *journalSizeSampler) sample(ctx context.Context) {
 	s.size = size
 	s.sampledAt = time.Now()
 	s.bytesSinceSample = 0
+	if !size.isFull(maxPercentForReports - 1) { // the estimate lets batches into the reserve a little early
+		clear(s.reserve)
+	}
 }
 
 // latest returns the last successful sample. It also returns an error if there
@@ -147,23 +150,18 @@ func (s *journalSizeSampler) unreachableErr() error {
 	return nil
 }
 
-// admit returns an error if the journal is too full for these events. The last
-// part of the space is reserved for changes of leaders, and the very last for
-// decisions by the projector.
-func (s *journalSizeSampler) admit(ctx context.Context, batch *Batch) error {
-	err := s.tryAdmit(batch)
-	if err != nil && s.hasUnsampledBytes() {
-		// The estimate of the journal's size errs on the high side, which
-		// matters in a small journal. Measure again before refusing.
-		s.sample(ctx)
-		err = s.tryAdmit(batch)
+// admit returns a 507 if the journal is too full for a batch. It asks for the batch's urgency only near the limit.
+func (s *journalSizeSampler) admit(ctx context.Context, batch *Batch, urgencyOf func([]journal.Event) urgency) error {
+	if s.admitBelowReserve(batch) {
+		return nil
 	}
-	if err != nil && slices.ContainsFunc(batch.Events, changesLeader) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.refusedChangeAt = time.Now()
+	if s.hasUnsampledBytes() {
+		// The estimate of the journal's size errs on the high side, which matters in a small journal.
+		if s.sample(ctx); s.admitBelowReserve(batch) {
+			return nil
+		}
 	}
-	return err
+	return s.admitToReserve(batch, urgencyOf(batch.Events))
 }
 
 func changesLeader(e journal.Event) bool {
@@ -185,36 +183,39 @@ func (s *journalSizeSampler) hasUnsampledBytes() bool {
 	return s.bytesSinceSample > 0
 }
 
-// tryAdmit adds the batch to the estimated size of the journal if it fits, and
-// otherwise returns a 507. While the journal's limit is unknown, everything
-// fits.
-func (s *journalSizeSampler) tryAdmit(batch *Batch) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	percent, reservedFor := uint64(maxPercentForEvents), "decisions"
-	if slices.ContainsFunc(batch.Events, isDeferrableEvent) {
-		percent, reservedFor = maxPercentForReports, "changes of leadership"
-	}
-
-	bytes := uint64(batch.Size + len(batch.Events)*recordOverhead)
-	projected := s.size.Bytes + s.bytesSinceSample + bytes
-	if s.size.MaxBytes == 0 || projected*100 < s.size.MaxBytes*percent {
-		s.bytesSinceSample += bytes
-		return nil
-	}
-	return api.NewError(http.StatusInsufficientStorage, "journal-filling", fmt.Sprintf(
-		"the journal holds %d of %d bytes, and what is left is for %s; nothing was stored; raise nats.maxBytes and nats.maxStore",
-		s.size.Bytes, s.size.MaxBytes, reservedFor))
+// roomBelow returns the estimated bytes that are free up to a percentage of the limit. The caller must hold mu.
+func (s *journalSizeSampler) roomBelow(percent uint64) uint64 {
+	limit := s.size.MaxBytes * percent / 100
+	return limit - min(limit, s.size.Bytes+s.bytesSinceSample)
 }
 
-// isDeferrableEvent reports whether an event can be sent later without harm,
-// because neither an election nor a client waits for it. This is not so for
-// ready: load balancers send no requests to a leader that is not ready.
-func isDeferrableEvent(e journal.Event) bool {
-	switch e.Data.(type) {
-	case *journal.Health, *journal.Retry, *journal.Watch:
-		return true
+// admitBelowReserve adds a batch to the estimated size if it fits. While the journal's limit is unknown, everything fits.
+func (s *journalSizeSampler) admitBelowReserve(batch *Batch) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	fits := s.size.MaxBytes == 0 || batch.storedSize() < s.roomBelow(maxPercentForReports)
+	if fits {
+		s.bytesSinceSample += batch.storedSize()
 	}
-	return false
+	return fits
+}
+
+func (s *journalSizeSampler) admitToReserve(batch *Batch, u urgency) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	reservedFor := s.reserve.take(batch, u, s.roomBelow(maxPercentForEvents))
+	if reservedFor == "" {
+		s.bytesSinceSample += batch.storedSize()
+		return nil
+	}
+	if slices.ContainsFunc(batch.Events, changesLeader) {
+		s.refusedChangeAt = time.Now()
+	}
+	return api.NewError(http.StatusInsufficientStorage, "journal-filling", fmt.Sprintf(
+		"the journal holds %d of %d bytes, and what is left is for %s; nothing was stored; %s",
+		s.size.Bytes, s.size.MaxBytes, reservedFor, api.FullJournalRemedy))
+}
+
+func (b *Batch) storedSize() uint64 {
+	return uint64(b.Size + len(b.Events)*recordOverhead) //nolint:gosec // sizes are not negative
 }

@@ -48,7 +48,7 @@ func (s *Sampler) reportRoom(r *Report, ownStore int64) {
 	for _, name := range slices.Sorted(maps.Keys(stores)) {
 		if store := stores[name]; store > 0 && stream.maxBytes > storesize.MaxJournal(store) && stream.bytes > storesize.DefaultJournal(store) {
 			r.Checks = append(r.Checks, api.Concern{Name: "room", Severity: api.Warning, Detail: fmt.Sprintf(
-				"the journal has %d bytes and may grow to %d, but %s has room for %d; give it a larger disk, and raise its nats.maxStore",
+				"the journal has %d bytes and may grow to %d, but %s has room for %d; give it a larger disk, or a higher nats.maxStore",
 				stream.bytes, stream.maxBytes, name, store)})
 			return
 		}
