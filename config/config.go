@@ -64,8 +64,8 @@ type NATS struct {
 	// Listen is the address for network clients (host:port). If it is
 	// empty, only this process can connect.
 	Listen string `json:"listen"`
-	// MaxStore is the maximum size of all streams together. 0 means half of
-	// the free disk space at the first start.
+	// MaxStore is the maximum size of all streams together. 0 means the space that
+	// the disk has for the data directory.
 	MaxStore Bytes   `json:"maxStore"`
 	Cluster  Cluster `json:"cluster"`
 

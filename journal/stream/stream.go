@@ -67,9 +67,8 @@ type Embedded struct {
 	// free port.
 	Listen string
 
-	// MaxStore is the number of bytes that all streams may use. 0 means the
-	// value of the last start, and half of the free disk at the first. It
-	// can only be raised.
+	// MaxStore is the number of bytes that all streams may use. 0 means the value that was
+	// last given, or else the space that the disk has for Dir. It can only be raised.
 	MaxStore int64
 
 	// ServerName must be the same at every start, and unique in a cluster.

@@ -268,16 +268,16 @@ spec:
           annotations:
             summary: "The journal is 80 % full"
             description: >-
-              At 95 %, the API refuses health reports. At 99 %, no new leader can be elected. If NATS is embedded, raise nats.maxStore. If you
-              have set nats.maxBytes, raise that too. Then restart.
+              At 95 %, the API refuses routine reports. At 99 %, no new leader can be elected. Enlarge the disk, or raise nats.maxBytes and
+              nats.maxStore if they are set. Then restart.
         - alert: JournalFull
           expr: max without (instance, pod) (journald_log_bytes) + 1024 >= 0.99 * max without (instance, pod) (journald_log_max_bytes > 0)
           labels: {severity: critical}
           annotations:
             summary: "The journal is full and refuses changes of leadership"
             description: >-
-              Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. If NATS is
-              embedded, raise nats.maxStore. If you have set nats.maxBytes, raise that too. Then restart the instances one at a time.
+              Leaders keep working, but can't be replaced. Alerts about components may be missing because they can't be stored. Enlarge the
+              disk, or raise nats.maxBytes and nats.maxStore if they are set. Then restart the instances one at a time.
         - alert: MemberAway
           expr: min without (instance, pod) (journald_member_reachable) == 0
           for: 2m

@@ -5,6 +5,7 @@ package disk
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -27,6 +28,32 @@ func Stat(dir string) (Usage, error) {
 		return Usage{}, fmt.Errorf("read the free space of %s: %w", dir, err)
 	}
 	return usage, nil
+}
+
+// SpaceFor returns the bytes that the files in dir take, plus those that are available for more.
+func SpaceFor(dir string) (int64, error) {
+	usage, err := Stat(dir)
+	if err != nil {
+		return 0, err
+	}
+	space := int64(usage.Available) //nolint:gosec // no disk is that large
+	err = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrPermission) { // such as lost+found at the root of a volume
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		info, err := entry.Info()
+		if err == nil {
+			space += info.Size()
+		}
+		return err
+	})
+	if err != nil {
+		return 0, fmt.Errorf("measure %s: %w", dir, err)
+	}
+	return space, nil
 }
 
 // SyncDir makes the entries of a directory durable. It does nothing on Windows,

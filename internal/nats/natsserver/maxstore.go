@@ -17,80 +17,76 @@ import (
 const (
 	gib = 1 << 30
 
-	// Bounds of the default size of the JetStream store. A configured size may
-	// lie outside of them.
-	minDefaultStore = 1 * gib
-	maxDefaultStore = 64 * gib
-
-	// maxStoreFile, in the data directory, has one line: the size in bytes, a
-	// space, and maxStoreFileComment.
-	maxStoreFile        = "max-store"
-	maxStoreFileComment = "bytes that the embedded server may store; raise it by configuration, never lower it"
+	// maxStoreFile, in the data directory, has one line: the size in bytes, a space, and one of the two comments.
+	maxStoreFile      = "max-store"
+	configuredComment = "configured"
+	defaultComment    = "bytes that the embedded server may store; it rises with the disk, and never falls"
 )
 
-// resolveStorageLimit returns the limit on the total size of the server's
-// streams.
+// storageLimit is the limit on the total size of the server's streams.
+type storageLimit struct {
+	bytes        int64
+	isConfigured bool
+}
+
+// resolveStorageLimit returns the limit for this start. If requested is 0, it follows the disk.
 //
-// The limit must never shrink, because the server refuses streams that are
-// larger than its store. But the default depends on the free disk space, which
-// does shrink as the journal grows. So the limit is saved in the data
-// directory, and later starts can only raise it.
-//
-// If requested is 0, the saved limit is used, or the default at the first
-// start.
+// The limit must never shrink, because the server refuses streams that are larger than its store. So it is saved in the data
+// directory. One that was configured stays when the setting is missing, or the next start with the setting would fail.
 func resolveStorageLimit(dir string, requested int64) (int64, error) {
 	saved, err := readStorageLimit(dir)
 	if err != nil {
 		return 0, err
 	}
 
+	limit := saved
 	switch {
-	case saved > 0 && (requested == 0 || requested == saved):
-		return saved, nil
-	case requested > 0 && requested < saved:
+	case requested > 0 && requested < saved.bytes:
 		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger",
-			dir, saved, requested)
-	case requested == 0:
-		usage, err := disk.Stat(dir)
+			dir, saved.bytes, requested)
+	case requested > 0:
+		limit = storageLimit{bytes: requested, isConfigured: true}
+	case !saved.isConfigured:
+		space, err := disk.SpaceFor(dir)
 		if err != nil {
 			return 0, err
 		}
-		requested = defaultStorageLimit(int64(usage.Available))
+		limit.bytes = max(saved.bytes, defaultStorageLimit(space))
 	}
-	return requested, writeStorageLimit(dir, requested)
+	if limit == saved {
+		return saved.bytes, nil
+	}
+	return limit.bytes, writeStorageLimit(dir, limit)
 }
 
-// defaultStorageLimit returns half of the free disk space, in whole GiB, from 1
-// to 64.
-func defaultStorageLimit(free int64) int64 {
-	return min(max(free/2/gib*gib, minDefaultStore), maxDefaultStore)
-}
+// defaultStorageLimit is all the space in whole GiB, since the streams get only a part of their store (see package storesize).
+func defaultStorageLimit(space int64) int64 { return max(space/gib, 1) * gib }
 
-// readStorageLimit returns the storage limit saved in the data directory, or 0
-// if there is none yet.
-func readStorageLimit(dir string) (int64, error) {
+// readStorageLimit returns the limit saved in the data directory, which has 0 bytes if there is none yet.
+func readStorageLimit(dir string) (limit storageLimit, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, maxStoreFile)) //nolint:gosec // our own directory
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
+		return limit, nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("read MaxStore: %w", err)
+		return limit, fmt.Errorf("read MaxStore: %w", err)
 	}
 
-	number, _, _ := strings.Cut(string(text), " ")
+	number, comment, _ := strings.Cut(string(text), " ")
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n <= 0 {
-		return 0, fmt.Errorf("read MaxStore: %s holds %q, not a number of bytes",
+		return limit, fmt.Errorf("read MaxStore: %s holds %q, not a number of bytes",
 			filepath.Join(dir, maxStoreFile), number)
 	}
-	return n, nil
+	return storageLimit{bytes: n, isConfigured: strings.TrimSpace(comment) == configuredComment}, nil
 }
 
-// writeStorageLimit saves the limit on the size of all streams in the data
-// directory.
-func writeStorageLimit(dir string, n int64) error {
-	line := fmt.Appendf(nil, "%d %s\n", n, maxStoreFileComment)
-	if err := disk.WriteFile(filepath.Join(dir, maxStoreFile), line); err != nil {
+func writeStorageLimit(dir string, limit storageLimit) error {
+	comment := defaultComment
+	if limit.isConfigured {
+		comment = configuredComment
+	}
+	if err := disk.WriteFile(filepath.Join(dir, maxStoreFile), fmt.Appendf(nil, "%d %s\n", limit.bytes, comment)); err != nil {
 		return fmt.Errorf("keep MaxStore: %w", err)
 	}
 	return nil

@@ -36,9 +36,8 @@ type Options struct {
 	// 0 means any free port.
 	Listen string
 
-	// MaxStore is the maximum size of all streams together, in bytes. 0
-	// means the size of the previous start. At the first start, it means
-	// half of the free disk space.
+	// MaxStore is the maximum size of all streams together, in bytes. 0 means the
+	// size that was last configured, or else the space that the disk has for Dir.
 	MaxStore int64
 
 	Cluster        *Cluster // if nil, the server runs on its own

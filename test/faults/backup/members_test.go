@@ -50,7 +50,7 @@ func TestMembersWithUnequalDisks(t *testing.T) {
 		m.store = "0"
 		require.NoError(t, os.RemoveAll(s.path(m.name)))
 		require.NoError(t, os.Mkdir(s.path(m.name), 0o700))
-		s.write(m.name+"/max-store", store) // as if derived from the free space
+		s.write(m.name+"/max-store", store+" configured") // NATS does not enforce it, like one from the free space
 	}
 	for i, store := range []string{"900000000", "200000000", "500000000"} {
 		useDisk(s.members[i], store)
