@@ -16,7 +16,7 @@ import (
 func settingsByKind() map[string][]string {
 	return map[string][]string{
 		"disk":     {"paths", "freePercent", "freeInodesPercent", "writeProbe"},
-		"http":     {"url", "method", "status", "contains", "ca"},
+		"http":     {"url", "method", "status", "contains", "ca", "headers"},
 		"tcp":      {"address"},
 		"exec":     {"command", "dir", "env"},
 		"progress": {"number", "file", "within"},
@@ -115,6 +115,7 @@ func (c *Check) newProbe() (health.Probe, error) {
 			Status:   s.Status,
 			Contains: s.Contains,
 			CA:       s.CA,
+			Headers:  s.Headers,
 			OmitBody: c.OmitOutput,
 		}.Probe()
 	case "tcp":

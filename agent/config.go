@@ -89,11 +89,12 @@ type Settings struct {
 	WriteProbe        bool     `json:"writeProbe"`
 
 	// For the kind http: see [health.HTTP].
-	URL      string `json:"url"`
-	Method   string `json:"method"`
-	Status   int    `json:"status"`
-	Contains string `json:"contains"`
-	CA       string `json:"ca"`
+	URL      string            `json:"url"`
+	Method   string            `json:"method"`
+	Status   int               `json:"status"`
+	Contains string            `json:"contains"`
+	CA       string            `json:"ca"`
+	Headers  map[string]string `json:"headers"`
 
 	// For the kind tcp: see [health.TCP].
 	Address string `json:"address"`

@@ -42,7 +42,7 @@ checks:
       # freePercent: 5          # of the space that users other than root can use
       # freeInodesPercent: 1
       # writeProbe: true        # write a file of 4 KiB to the device, read it back, delete it
-  # - {name: api, kind: http, settings: {url: "http://127.0.0.1:8090/status/health", method: GET, status: 200, contains: "true", ca: ""}}
+  # - {name: api, kind: http, settings: {url: "http://127.0.0.1:8090/status/health", method: GET, status: 200, contains: "true", ca: "", headers: {}}}
   # - {name: database, kind: tcp, settings: {address: "db:5432"}}
   # - {name: script, kind: exec, settings: {command: [/usr/bin/check, --quick], dir: "", env: {}}, omitOutput: false}
   # - {name: work, kind: progress, settings: {file: /var/druid/heartbeat, within: 3}}      # must be written within 3 periods

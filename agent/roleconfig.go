@@ -61,7 +61,7 @@ func (l *loader) roleQuestion() func(context.Context) roleAnswer {
 	case "exec":
 		return askCommand(program.Program{Command: s.Command, Dir: s.Dir, Env: environment(s.Env), OmitOutput: l.OmitOutput})
 	case "http":
-		client, err := httpprobe.New(s.CA)
+		client, err := httpprobe.New(s.CA, s.Headers)
 		l.require("role.settings.ca", err == nil, "%v", err)
 		return askServer(client, s)
 	default:

@@ -36,6 +36,7 @@ type roleAnswer struct {
 	text string        // what a leader has printed or sent
 	lock *journal.Lock // with the revision in that text, or nil
 	err  error         // why the program is down, or its role not known
+	why  string        // the answer that makes it a standby, for the log
 }
 
 // roleProbe asks a program whether it leads. docs/guides/report-a-role.md has the meaning of each outcome.
@@ -78,7 +79,7 @@ func askCommand(p program.Program) func(context.Context) roleAnswer {
 		case err == nil:
 			return roleAnswer{role: roleLeader, text: text}
 		case hasExited && exit.ExitCode() == exitStandby:
-			return roleAnswer{role: roleStandby}
+			return roleAnswer{role: roleStandby, why: err.Error()}
 		case hasExited && exit.ExitCode() == exitDown:
 			return roleAnswer{role: roleDown, err: err}
 		}
@@ -87,10 +88,10 @@ func askCommand(p program.Program) func(context.Context) roleAnswer {
 }
 
 // askServer takes any other status than the expected one for a standby's, since programs
-// use 404, 429 and 503 for that. Only those of a failed request say nothing.
+// use 404, 429, 503 and a redirect to the leader for that. Only those of a failed request say nothing.
 func askServer(client *httpprobe.Client, s *Settings) func(context.Context) roleAnswer {
 	failures := []int{
-		http.StatusUnauthorized, http.StatusForbidden, http.StatusRequestTimeout,
+		http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusRequestTimeout,
 		http.StatusInternalServerError, http.StatusBadGateway, http.StatusGatewayTimeout,
 	}
 	return func(ctx context.Context) roleAnswer {
@@ -105,8 +106,14 @@ func askServer(client *httpprobe.Client, s *Settings) func(context.Context) role
 			return roleAnswer{role: roleUnknown, err: fmt.Errorf("the answer of %s is too long to be searched", response.Host)}
 		case slices.Contains(failures, response.Code):
 			return roleAnswer{role: roleUnknown, err: fmt.Errorf("%s answers %s", response.Host, response.Status)}
+		case response.Detour != "":
+			return roleAnswer{role: roleUnknown, err: fmt.Errorf("%s redirects to %s; set role.settings.url to the page that has the answer",
+				response.Host, response.Detour)}
+		case response.Has(s.Status):
+			return roleAnswer{role: roleStandby, why: fmt.Sprintf("the answer of %s does not contain %q", response.Host, s.Contains)}
+		default:
+			return roleAnswer{role: roleStandby, why: response.Host + " answers " + response.Status}
 		}
-		return roleAnswer{role: roleStandby}
 	}
 }
 
@@ -121,7 +128,7 @@ func askPort(address string) func(context.Context) roleAnswer {
 		case err == nil:
 			return roleAnswer{role: roleLeader}
 		case isRefused(err):
-			return roleAnswer{role: roleStandby}
+			return roleAnswer{role: roleStandby, why: err.Error()}
 		}
 		return roleAnswer{role: roleUnknown, err: err}
 	}

@@ -23,7 +23,11 @@ func loadRole(t *testing.T, keys string) (*LoadedConfig, error) {
 
 func TestAnswersOfEachKind(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if status, err := strconv.Atoi(r.URL.Path[1:]); err == nil {
+		if to := r.URL.Query().Get("to"); to != "" {
+			http.Redirect(w, r, to, http.StatusFound)
+		} else if r.URL.Path == "/secret" && (r.Header.Get("X-Token") != "t" || r.Host != "db") {
+			w.WriteHeader(http.StatusUnauthorized)
+		} else if status, err := strconv.Atoi(r.URL.Path[1:]); err == nil {
 			w.WriteHeader(status)
 		} else if r.URL.Path == "/long" {
 			_, _ = w.Write([]byte(strings.Repeat(" ", 1<<20)))
@@ -39,14 +43,23 @@ func TestAnswersOfEachKind(t *testing.T) {
 	port := func(s *httptest.Server) string {
 		return "kind: tcp, settings: {address: '" + s.Listener.Addr().String() + "'}"
 	}
+	const headers = ", headers: {x-token: t, Host: db}}"
 	const revision = `, revision: 'term (\d+)'`
 	for want, roles := range map[programRole][]string{
-		roleLeader:  {command("true"), command("echo term 7") + revision, request(server.URL + "/200?primary"), port(server)},
-		roleStandby: {command("exit 1") + revision, request(server.URL + "/200?replica"), request(server.URL + "/503?primary"), port(closed)},
-		roleDown:    {command("exit 2"), request(closed.URL)},
+		roleLeader: {
+			command("true"), command("echo term 7") + revision, request(server.URL + "/200?primary"), port(server),
+			strings.TrimSuffix(request(server.URL+"/secret?primary"), "}") + headers,
+		},
+		roleStandby: {
+			command("exit 1") + revision, request(server.URL + "/200?replica"), request(server.URL + "/503?primary"), port(closed),
+			request(server.URL + "/?to=https://leader.example/"), request(server.URL + "/?to=" + closed.URL),
+		},
+		roleDown: {command("exit 2"), request(closed.URL)},
 		roleUnknown: {
 			command("exit 3"), command("no-such-program"), command("kill -9 $$"), command("exec sleep 60") + ", deadline: 100ms",
 			command("true") + revision, request(server.URL + "/401"), request(server.URL + "/502"), request(server.URL + "/long?primary"),
+			request(server.URL + "/400"), request(server.URL + "/secret?primary"),
+			request(server.URL + "/?to=https://127.0.0.1:8480/"), request(server.URL + "/?to=/login"),
 		},
 	} {
 		for _, role := range roles {
@@ -55,6 +68,7 @@ func TestAnswersOfEachKind(t *testing.T) {
 			answer := c.role.run(t.Context())
 			require.Equal(t, want, answer.role, "%s: %v", role, answer.err)
 			require.Equal(t, want == roleDown || want == roleUnknown, answer.err != nil, role)
+			require.Equal(t, want == roleStandby, answer.why != "", role)
 			if want == roleLeader && c.role.revision != nil {
 				require.EqualValues(t, 7, answer.lock.Revision)
 			}

@@ -142,6 +142,8 @@ func (r *roleReporter) logRole(a *roleAnswer) {
 	case a.role == r.role:
 	case a.err != nil:
 		r.logger.Warn("the program's role has changed", "role", a.role, "error", a.err)
+	case a.role == roleStandby:
+		r.logger.Info("the program's role has changed", "role", a.role, "because", a.why)
 	default:
 		r.logger.Info("the program's role has changed", "role", a.role)
 	}

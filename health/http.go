@@ -24,6 +24,9 @@ type HTTP struct {
 	Contains string // text that the first 64 KiB of the body must contain
 	CA       string // PEM file with trusted CAs, read once; defaults to the system's
 
+	// Headers are sent with each request, such as Authorization.
+	Headers map[string]string
+
 	// OmitBody leaves the response body out of the probe's error. By
 	// default the error has the first line of the body. The error is stored
 	// in the journal.
@@ -33,7 +36,7 @@ type HTTP struct {
 // Probe returns a probe of the server. It returns an error if the settings are
 // invalid.
 func (h HTTP) Probe() (Probe, error) {
-	client, err := httpprobe.New(h.CA)
+	client, err := httpprobe.New(h.CA, h.Headers)
 	if err := errors.Join(err, h.validate()); err != nil {
 		return nil, err
 	}
