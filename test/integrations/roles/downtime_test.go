@@ -70,7 +70,9 @@ func (s *site) awaitSuccessor(former *host, fault func()) time.Duration {
 			}
 		})
 	}
-	fault()
+	if fault(); s.promote != nil {
+		s.promote(former)
+	}
 	slowly.Until(s.t, "another host serves", func() bool { return ctx.Err() != nil })
 	clients.Wait()
 	slowly.Until(s.t, "journald shows "+next.name, func() bool { l := s.leader(); return l.State == "confirmed" && l.Candidate == next.name })

@@ -20,6 +20,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/journald"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/view"
 )
@@ -32,6 +33,13 @@ type system struct {
 	serves           func(*host) bool // a client can do its work there; called for several hosts at once
 	isReady          func(*host) bool // as a standby or leader; may be nil
 	hasSplitBrain    bool             // a leader that is cut off goes on
+	prefersFirst     bool             // the first host takes the lead back whenever it may
+
+	// promote stands in for the tool that replaces a leader, if the program elects none. It may be nil.
+	promote func(former *host)
+
+	// refuse makes a leader refuse the agent's query. It returns a client that can still work, and may be nil.
+	refuse func(*host) (serves func() bool, undo func())
 }
 
 // site is a system with an agent on each host, and a journald.
@@ -40,6 +48,7 @@ type site struct {
 	t        *testing.T
 	hosts    []*host
 	dir, url string
+	journald *journald.Process
 	pages    int // that were checked
 }
 
@@ -64,14 +73,17 @@ func play(t *testing.T, hosts []*host, sys system) {
 	stop(syscall.SIGTERM, leader.agent)
 	leader.agent = s.startAgent(leader)
 
-	s.failOver("a switchover", noticed, func(h *host) {
-		require.Equal(t, epoch, s.leader().Epoch, "the restart of an agent is no failover")
-		if strings.Contains(s.guideFile(), "onYield") {
-			s.command("transfer", s.subject, "--reason", "test")
-		} else {
-			s.restart(h)
-		}
-	}, func(*host) {})
+	s.settle()
+	require.Equal(t, epoch, s.leader().Epoch, "the restart of an agent is no failover")
+	if strings.Contains(s.guideFile(), "onYield") {
+		s.failOver("a switchover", noticed, func(*host) { s.command("transfer", s.subject, "--reason", "test") }, func(*host) {})
+		s.unfitHost()
+	} else {
+		s.failOver("a switchover", noticed, func(h *host) { stop(syscall.SIGTERM, h.programs...) }, s.restart)
+	}
+	if s.refuse != nil {
+		s.refusedQuery()
+	}
 	s.failOver("a crash", noticed, func(h *host) { stop(syscall.SIGKILL, h.programs[0]) }, s.restart)
 	s.failOver("a host's death", unnoticed, func(h *host) { h.cutOff(); h.powerOff() }, func(h *host) {
 		h.programs, h.agent = s.start(h), s.startAgent(h)
@@ -96,11 +108,17 @@ func (s *site) startJournald() {
 		hashes += hash
 	}
 	files := &host{t: s.t, dir: s.dir}
-	s.url = program.Start(s.t, "--data", s.t.TempDir(), "--listen", journaldIP+":8086", "--config", files.write("journald.yaml", fmt.Sprintf(`
+	files.write("journald.yaml", fmt.Sprintf(`
 insecure: true # the network has no route out
 defaults: {policy: {leaderlessAfter: %s, health: {holdDown: 2s}}}
 auth: {tokens: %q, rules: [{role: candidate, to: ["token:host-1", "token:host-2", "token:host-3"]}, {role: admin, to: ["token:admin"]}]}`,
-		leaderlessAfter, files.write("hashes", hashes)))).URL()
+		leaderlessAfter, files.write("hashes", hashes)))
+	s.serve()
+}
+
+func (s *site) serve() {
+	s.journald = program.Start(s.t, "--data", s.dir+"/data", "--listen", journaldIP+":8086", "--config", s.dir+"/journald.yaml")
+	s.url = s.journald.URL()
 }
 
 func (s *site) guideFile() string {
@@ -112,7 +130,12 @@ func (s *site) guideFile() string {
 }
 
 func (s *site) startAgent(h *host) *exec.Cmd {
-	file := h.write("agent.yaml", strings.NewReplacer("host-1", h.name, "10.0.0.1", h.ip, "/run/", h.dir+"/").Replace(s.guideFile()))
+	text := strings.NewReplacer("host-1", h.name, "10.0.0.1", h.ip, "/run/", h.dir+"/").Replace(s.guideFile())
+	if !strings.Contains(text, "\nchecks: [") {
+		text += "checks: []\n"
+	}
+	const check = `{name: disk, kind: exec, period: 500ms, settings: {command: [test, "!", -e, full]}}`
+	file := h.write("agent.yaml", strings.Replace(text, "\nchecks: [", "\nchecks: ["+check+", ", 1))
 	return h.start(program.Command(s.t.Context()).Path, "agent", "--config", file, "--server", s.url, "--token-file", filepath.Join(s.dir, h.name))
 }
 
@@ -167,7 +190,7 @@ func (s *site) settle() (leader *host) {
 		i := slices.IndexFunc(s.hosts, func(h *host) bool { return c.Availability == view.Led && h.name == c.Term.Candidate })
 		state = fmt.Sprintf("%s, with %d healthy hosts and the alerts %v", c.Availability, len(healthy), c.Alerts)
 		isUnready := func(h *host) bool { return s.isReady != nil && !s.isReady(h) }
-		if len(healthy) < len(s.hosts) || i < 0 || !s.serves(s.hosts[i]) || slices.ContainsFunc(s.hosts, isUnready) {
+		if len(healthy) < len(s.hosts) || i < 0 || (s.prefersFirst && i > 0) || !s.serves(s.hosts[i]) || slices.ContainsFunc(s.hosts, isUnready) {
 			since = time.Now()
 			return false
 		}

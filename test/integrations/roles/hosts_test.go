@@ -4,6 +4,7 @@
 package roles_test
 
 import (
+	"bufio"
 	"fmt"
 	"os"
 	"os/exec"
@@ -99,6 +100,24 @@ func (h *host) start(line string, more ...string) *exec.Cmd {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	require.NoError(h.t, cmd.Start(), install)
 	return cmd
+}
+
+// startClient starts a program that answers each line of its input with one line.
+func startClient(h *host, success string, command ...string) (succeeds func(order string) bool) {
+	client := exec.CommandContext(h.t.Context(), command[0], command[1:]...)
+	orders, err := client.StdinPipe()
+	require.NoError(h.t, err)
+	output, err := client.StdoutPipe()
+	require.NoError(h.t, err)
+	require.NoError(h.t, client.Start(), install)
+	answers := bufio.NewScanner(output)
+	return func(order string) bool {
+		if _, err := fmt.Fprintln(orders, order); err != nil || !answers.Scan() {
+			h.t.Error("the client has ended:", install)
+			return false
+		}
+		return answers.Text() == success
+	}
 }
 
 // stop sends a signal to processes that may have ended, and waits for their end.

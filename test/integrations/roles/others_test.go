@@ -3,12 +3,12 @@
 package roles_test
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +27,7 @@ func TestKeepalived(t *testing.T) {
 			h.start("redis-server --protected-mode no")
 		}
 		play(t, hosts, system{
-			heading: "keepalived", subject: "edge/vip", hasSplitBrain: true,
+			heading: "keepalived", subject: "edge/vip", hasSplitBrain: true, prefersFirst: true,
 			start: func(h *host) []*exec.Cmd {
 				file := h.write("keepalived.conf", fmt.Sprintf(`
 track_file yield {
@@ -36,74 +36,18 @@ track_file yield {
 vrrp_instance vip {
   interface eth0
   virtual_router_id 1
-  nopreempt
+  priority %d
   virtual_ipaddress {
     10.0.0.200/24
   }
   track_file {
     yield weight 0
   }
-}`, h.write("keepalived.yield", "0\n")))
+}`, h.write("keepalived.yield", "0\n"), 200-50*slices.Index(hosts, h)))
 				run(t, "rm -f %s/*.pid", h.dir)
 				return []*exec.Cmd{h.start("keepalived --dont-fork --log-console --vrrp -f", file, "-p", h.dir+"/keepalived.pid", "-r", h.dir+"/vrrp.pid")}
 			},
 			serves: func(h *host) bool { return strings.HasSuffix(askRedis(t, "10.0.0.200", "config get dir"), h.dir) },
-		})
-	})
-}
-
-// mongoClient answers each line, which is an order, with whether it has succeeded on one host. Writes wait for a majority.
-const mongoClient = `
-import sys, pymongo
-for order in sys.stdin:
-    timeout = 5000 if order == "initiate\n" else 300
-    try:
-        with pymongo.MongoClient(sys.argv[1], directConnection=True, serverSelectionTimeoutMS=300, socketTimeoutMS=timeout, retryWrites=False) as c:
-            if order == "initiate\n":
-                members = [{"_id": i, "host": f"10.0.0.{i}"} for i in (1, 2, 3)]
-                c.admin.command("replSetInitiate", {"_id": "rs", "members": members, "settings": {"electionTimeoutMillis": 4000}})
-            elif order == "write\n":
-                c.shop.orders.insert_one({})
-            else:
-                assert all(m["state"] in (1, 2) for m in c.admin.command("replSetGetStatus")["members"])
-        print(True, flush=True)
-    except Exception:
-        print(False, flush=True)
-`
-
-func startMongoClient(h *host) (succeeds func(order string) bool) {
-	client := exec.CommandContext(h.t.Context(), "/usr/bin/python3", "-c", mongoClient, h.ip)
-	orders, err := client.StdinPipe()
-	require.NoError(h.t, err)
-	output, err := client.StdoutPipe()
-	require.NoError(h.t, err)
-	require.NoError(h.t, client.Start(), install)
-	answers := bufio.NewScanner(output)
-	return func(order string) bool {
-		if _, err := fmt.Fprintln(orders, order); err != nil || !answers.Scan() {
-			h.t.Error("the client has ended:", install)
-			return false
-		}
-		return answers.Text() == "True"
-	}
-}
-
-func TestMongoDB(t *testing.T) {
-	mongod := testenv.CondaEnvironment(t, "mongodb", "8.3.7") + "/bin/mongod"
-	isolated(t, func() {
-		hosts, succeeds := newHosts(t, 3), map[*host]func(string) bool{}
-		for _, h := range hosts {
-			succeeds[h] = startMongoClient(h)
-		}
-		play(t, hosts, system{
-			heading: "MongoDB", subject: "orders/mongodb",
-			start: func(h *host) []*exec.Cmd {
-				return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +
-					"--wiredTigerCacheSizeGB 0.25 --setParameter shutdownTimeoutMillisForSignaledShutdown=1000")}
-			},
-			initiate: func() bool { return succeeds[hosts[0]]("initiate") },
-			serves:   func(h *host) bool { return succeeds[h]("write") },
-			isReady:  func(h *host) bool { return succeeds[h]("status") },
 		})
 	})
 }
