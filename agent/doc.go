@@ -15,9 +15,10 @@
 // # Limits
 //
 // If the journal is unreachable, a third of the lease is left for the process
-// to stop in. A process that takes longer leads beside the next leader, as does
-// one whose agent was killed. Pass the epoch in each hook's [Notice] to the
-// systems that the process writes to, as a fencing token.
+// to stop in. A process that takes longer leads beside the next leader. So does
+// one whose embedded agent was killed or frozen, since only `journald agent` has a
+// [Guard]. Pass the epoch in each hook's [Notice] to the systems that the process
+// writes to, as a fencing token.
 //
 // Before each renewal of the lease the agent writes to a disk. If the write
 // hangs, the lease expires, provided that another candidate can take over. If

@@ -15,12 +15,14 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/cmd/journald/internal/run"
+	"github.com/leadership-journal/journald/cmd/journald/internal/start"
 )
 
 func main() {
 	cobra.EnableCommandSorting = false // each section of the help begins with its everyday commands
-	if len(os.Args) > 1 && os.Args[1] == job.GuardCommand {
-		if err := run.Guard(os.Args[2:]); err != nil {
+	guards := map[string]func([]string) error{job.GuardCommand: run.Guard, job.WorkGuardCommand: start.AgentGuard}
+	if len(os.Args) > 1 && guards[os.Args[1]] != nil {
+		if err := guards[os.Args[1]](os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "journald:", err)
 			if errors.Is(err, job.ErrCannotRun) {
 				os.Exit(job.ExitCannotRun)

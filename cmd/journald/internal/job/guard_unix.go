@@ -26,7 +26,10 @@ func Notify(c chan<- os.Signal) {
 // Run runs the command until it ends, ctx ends or the lease runs low. It returns the
 // exit code when all of its processes have ended.
 func (j *Job) Run(ctx context.Context) (Exit, error) {
-	guard, orders, reports, err := j.startGuard()
+	if err := adoptOrphans(); err != nil {
+		return Exit{}, fmt.Errorf("start the guard of the command: %w", err)
+	}
+	guard, orders, reports, err := startGuard(GuardCommand, j.Command, j.Env)
 	if err != nil {
 		return Exit{}, fmt.Errorf("start the guard of the command: %w", err)
 	}
@@ -34,10 +37,7 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	var feeder sync.WaitGroup
 	send := func(value any) { _ = binary.Write(orders, binary.NativeEndian, value) } // a lost guard shows below
 	feeder.Go(func() {
-		first := j.order()
-		first.WillSize = uint32(len(j.Will))
-		send(first)
-		send(j.Will)
+		sendWill(send, j.order(), j.Will)
 		j.feed(ctx, done, func(o order) { send(o) })
 	})
 
@@ -59,9 +59,11 @@ func (j *Job) Run(ctx context.Context) (Exit, error) {
 	return killedBy(syscall.SIGKILL), errors.Join(fmt.Errorf("%w: %w: %s", ErrStopped, ErrGuardEnded, state), err, waitErr)
 }
 
-func (j *Job) startGuard() (guard *os.Process, orders, reports *os.File, err error) {
+// startGuard starts this program with the pipes over which a guard reads orders and writes reports.
+// The argument after the command has their numbers.
+func startGuard(command string, args, env []string, files ...uintptr) (guard *os.Process, orders, reports *os.File, err error) {
 	path, err := ownProgram()
-	if err := errors.Join(err, adoptOrphans()); err != nil {
+	if err != nil {
 		return nil, nil, nil, err
 	}
 	guardsOrders, orders, err := os.Pipe()
@@ -72,23 +74,23 @@ func (j *Job) startGuard() (guard *os.Process, orders, reports *os.File, err err
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, orders.Close(), guardsOrders.Close())
 	}
-	guard, err = j.forkGuard(path, guardsOrders.Fd(), guardsReports.Fd())
+	args = append([]string{os.Args[0], command, fmt.Sprintf(pipesFormat, guardsOrders.Fd(), guardsReports.Fd())}, args...)
+	guard, err = forkGuard(path, args, env, append(files, guardsOrders.Fd(), guardsReports.Fd()))
 	if err := errors.Join(err, guardsOrders.Close(), guardsReports.Close()); err != nil {
 		return nil, nil, nil, errors.Join(err, orders.Close(), reports.Close())
 	}
 	return guard, orders, reports, nil
 }
 
-// forkGuard passes the descriptors over which the guard reads orders, and writes the
-// command's process group and later its outcome. Its first argument has their numbers.
-func (j *Job) forkGuard(path string, orders, reports uintptr) (*os.Process, error) {
-	files, err := descriptorsWith(orders, reports)
+const pipesFormat = "%d,%d"
+
+func forkGuard(path string, args, env []string, files []uintptr) (*os.Process, error) {
+	files, err := descriptorsWith(files...)
 	if err != nil {
 		return nil, err
 	}
-	args := append([]string{os.Args[0], GuardCommand, fmt.Sprintf("%d,%d", orders, reports)}, j.Command...)
 	pid, err := syscall.ForkExec(path, args, &syscall.ProcAttr{
-		Env: (&exec.Cmd{Env: j.Env}).Environ(), Files: files, // of two variables with one name the last counts
+		Env: (&exec.Cmd{Env: env}).Environ(), Files: files, // of two variables with one name the last counts
 		Sys: &syscall.SysProcAttr{Setpgid: true}, // a signal to the caller's group spares it
 	})
 	if err != nil {
@@ -97,41 +99,83 @@ func (j *Job) forkGuard(path string, orders, reports uintptr) (*os.Process, erro
 	return os.FindProcess(pid)
 }
 
-var errNoParent = errors.New(GuardCommand + " is started by `journald run`")
+var errNoParent = errors.New("a guard is started by `journald run` or `journald agent`")
 
-// Guard is the work of the guard's process, which must exit afterwards. It returns the
-// job's will if it has proof that its parent and all processes of the command have ended.
-func Guard(args []string) (will []byte, err error) {
-	var orders, reports uintptr
-	var ignored signalSet
-	if len(args) < 2 {
-		return nil, errNoParent
-	} else if _, err := fmt.Sscanf(args[0], launcherFlag, &ignored); err == nil {
-		return nil, launch(args[1:], ignored)
-	} else if _, err := fmt.Sscanf(args[0], "%d,%d", &orders, &reports); err != nil {
-		return nil, errNoParent
-	}
-	syscall.CloseOnExec(int(orders))
-	syscall.CloseOnExec(int(reports))
-	return guardCommand(args[1:], os.NewFile(orders, "orders"), os.NewFile(reports, "reports"))
+func sendWill(send func(any), first order, will []byte) {
+	first.WillSize = uint32(len(will))
+	send(first)
+	send(will)
 }
 
-func guardCommand(command []string, in, out *os.File) (will []byte, err error) {
-	report := func(value any) { _ = binary.Write(out, binary.NativeEndian, value) } // the reader may have been killed
+// parent is a guard's side of the pipes.
+type parent struct {
+	orders, reports *os.File
+	first           order
+	will            []byte
+}
+
+// meetParent opens the pipes that an argument names, and reads the will.
+func meetParent(pipes string) (*parent, error) {
+	var orders, reports uintptr
+	if _, err := fmt.Sscanf(pipes, pipesFormat, &orders, &reports); err != nil {
+		return nil, errNoParent
+	}
+	p := &parent{orders: inherited(orders, "orders"), reports: inherited(reports, "reports")}
 
 	// systemd signals all processes of a unit. Ignored signals would be inherited, so they are caught.
 	dropped := make(chan os.Signal, 1)
 	signal.Notify(dropped, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
 	Notify(dropped)
 
-	var first order
-	if binary.Read(in, binary.NativeEndian, &first) != nil {
+	if binary.Read(p.orders, binary.NativeEndian, &p.first) != nil {
 		return nil, errNoParent
 	}
-	will = make([]byte, first.WillSize)
-	if _, err := io.ReadFull(in, will); err != nil {
+	p.will = make([]byte, p.first.WillSize)
+	if _, err := io.ReadFull(p.orders, p.will); err != nil {
 		return nil, errNoParent
 	}
+	return p, nil
+}
+
+// inherited returns a file that the guard's children don't get.
+func inherited(descriptor uintptr, name string) *os.File {
+	syscall.CloseOnExec(int(descriptor))
+	return os.NewFile(descriptor, name)
+}
+
+func (p *parent) report(value any) { _ = binary.Write(p.reports, binary.NativeEndian, value) } // the reader may have been killed
+
+// follow returns the orders after the first one, until the parent dies. It shows each to onOrder as soon as it arrives.
+func (p *parent) follow(onOrder func(order)) <-chan order {
+	orders := make(chan order)
+	go func() { // ends with the process
+		defer close(orders)
+		for o := p.first; binary.Read(p.orders, binary.NativeEndian, &o) == nil; orders <- o {
+			onOrder(o)
+		}
+	}()
+	return orders
+}
+
+// Guard is the work of the guard's process, which must exit afterwards. It returns the
+// job's will if it has proof that its parent and all processes of the command have ended.
+func Guard(args []string) (will []byte, err error) {
+	var ignored signalSet
+	if len(args) < 2 {
+		return nil, errNoParent
+	} else if _, err := fmt.Sscanf(args[0], launcherFlag, &ignored); err == nil {
+		return nil, launch(args[1:], ignored)
+	}
+	p, err := meetParent(args[0])
+	if err != nil {
+		return nil, err
+	}
+	return guardCommand(args[1:], p)
+}
+
+// guardCommand reports the command's process group, and later its outcome.
+func guardCommand(command []string, p *parent) (will []byte, err error) {
+	first, report := p.first, p.report
 	fuse, err := newFuse()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "journald: the command would outlast a frozen guard:", err)
@@ -151,13 +195,7 @@ func guardCommand(command []string, in, out *os.File) (will []byte, err error) {
 	}
 	report(int32(t.pid))
 
-	orders := make(chan order)
-	go func() { // ends with the process
-		defer close(orders)
-		for o := first; binary.Read(in, binary.NativeEndian, &o) == nil; orders <- o {
-			fuse.set(o)
-		}
-	}()
+	orders := p.follow(fuse.set)
 	result := supervise(t, first, orders)
 	if passTerminal(t.pid, t.callersGroup) && result.Exit.Code == killedBy(syscall.SIGINT).Code {
 		result.Exit.Interrupted = true
@@ -166,7 +204,7 @@ func guardCommand(command []string, in, out *os.File) (will []byte, err error) {
 	if !seesAllDescendants || saysGoodbye(orders) {
 		return nil, nil
 	}
-	return will, nil
+	return p.will, nil
 }
 
 // saysGoodbye is false if the parent dies, which may be just after the command if both are killed.

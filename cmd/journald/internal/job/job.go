@@ -8,6 +8,9 @@
 //
 // Deadlines are readings of a clock that both share, so a message that was held up
 // can't prolong anything. On Linux the kernel in turn guards the guard.
+//
+// [Work] is for a program that runs by itself, as beside `journald agent`. Its guard
+// gets the same deadlines, but calls a hook in place of the signals.
 package job
 
 import (
@@ -100,20 +103,27 @@ func (o outcome) result() (Exit, error) {
 	return o.Exit, nil
 }
 
-// order leaves the command the last third of its lease to stop, less a margin for the kill.
-func (j *Job) order() order {
+// deadlines leaves the work the last third of its lease to stop, less a margin for the kill.
+func (l Lease) deadlines() order {
 	now := bootclock.Now() // first, so that a freeze between the two readings shortens the lease
-	left, whole := j.Lease()
-	return order{
-		StopAt: now + left - whole/3, KillAt: now + left - whole/10, Grace: j.Grace,
-		StopSignal: int32(j.StopSignal()), Ignored: ignoredAtStart(), IsMixed: j.IsMixed,
-	}
+	left, whole := l()
+	return order{StopAt: now + left - whole/3, KillAt: now + left - whole/10}
+}
+
+func (l Lease) feedEvery() time.Duration {
+	_, whole := l()
+	return min(max(whole/60, time.Millisecond), time.Second)
+}
+
+func (j *Job) order() order {
+	o := j.Lease.deadlines()
+	o.Grace, o.StopSignal, o.Ignored, o.IsMixed = j.Grace, int32(j.StopSignal()), ignoredAtStart(), j.IsMixed
+	return o
 }
 
 // feed sends orders until done is closed.
 func (j *Job) feed(ctx context.Context, done <-chan struct{}, send func(order)) {
-	_, whole := j.Lease()
-	ticker := time.NewTicker(min(max(whole/60, time.Millisecond), time.Second))
+	ticker := time.NewTicker(j.Lease.feedEvery())
 	defer ticker.Stop()
 	for stop := ctx.Done(); ; {
 		var signal syscall.Signal

@@ -17,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
 	"github.com/leadership-journal/journald/internal/lib/redact"
+	"github.com/leadership-journal/journald/policy"
 )
 
 // newAgent returns `journald agent`, a sidecar that takes part in elections on
@@ -33,7 +34,8 @@ func newAgent(r *cli.Remote) *cobra.Command {
 			"yield, start leading or stop. With the key role it asks a process that elects by itself\n" +
 			"whether it leads, and reports that.\n\n" +
 			"SIGTERM stops the agent, after the process has stopped leading and the candidate has\n" +
-			"left. With role, a leader goes on. The exit code is then 0.",
+			"left. With role, a leader goes on. The exit code is then 0. If a managed agent is killed or\n" +
+			"frozen, a second process, its guard, calls onRevoked.",
 		Example: "  journald agent --example > agent.yaml\n" +
 			"  journald agent --config agent.yaml --check\n  journald agent --config agent.yaml",
 		Args: cobra.NoArgs,
@@ -90,6 +92,11 @@ func runAgent(ctx context.Context, r *cli.Remote, settings *agent.LoadedConfig) 
 		defer stop()
 	}
 
+	isGuarded := r.IsMain && settings.Election == policy.Managed
+	if isGuarded && awaitGuards(ctx, logger, settings) != nil {
+		return context.Cause(ctx)
+	}
+
 	// If an earlier agent was killed, its process may still be acting as the
 	// leader. Make it step down first, because connecting can take a long time.
 	// StopPreviousRun retries, and fails only when ctx ends.
@@ -128,6 +135,9 @@ func runAgent(ctx context.Context, r *cli.Remote, settings *agent.LoadedConfig) 
 
 	options := settings.Options(journal, logger)
 	options.Stopped = true // StopPreviousRun has succeeded above
+	if isGuarded {
+		options.Guard = newGuard(logger, settings)
+	}
 	a, err := agent.New(options)
 	if err != nil {
 		return err
