@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -193,7 +194,7 @@ func shortErrorText(s string) string {
 		}
 		return r
 	}
-	s = strings.ToValidUTF8(strings.Map(controlToSpace, s), "?")
+	s = strings.ToValidUTF8(strings.Map(controlToSpace, redact.Secrets(s)), "?")
 
 	if len(s) > maxBytes {
 		// Truncating may split a UTF-8 character, so drop its remains.

@@ -108,10 +108,10 @@ func TestReasonsLoseTheirSecrets(t *testing.T) {
 		{"kind":"health","group":"shop","candidate":"web-1","incarnation":"1","check":"db","run":1,"status":"fail","reason":"T=%[1]s mysql -phunter2"}
 		{"kind":"health","group":"shop","candidate":"web-1","incarnation":"1","check":"db","run":2,"status":"fail","reason":%[2]q}
 		{"kind":"leave","group":"shop","candidate":"web-1","incarnation":"1","reason":"%[1]s"}`, token, strings.Repeat("pwd=a ", 682)))
-	m.expect(201, "alice", "POST /v1/groups/shop/pause", `{"reason":"token: `+token+` leaked, token: rotated"}`)
+	m.expect(201, "alice", "POST /v1/groups/shop/pause", `{"reason":"token: `+token+` leaked, as did nats://bob:hunter2@n1"}`)
 
 	stored := m.expect(200, "viewer", "GET /v1/events", "")
 	require.NotContains(t, stored, token)
 	require.Contains(t, stored, "T=*** mysql -p***")
-	require.Contains(t, stored, "token: *** leaked, token: rotated")
+	require.Contains(t, stored, "token: *** leaked, as did nats://***@n1")
 }

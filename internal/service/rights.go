@@ -16,6 +16,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -53,7 +54,7 @@ func stampSender(e *journal.Event, id *access.Identity) error {
 
 	isSigned := seal.IsSigned(e)
 	if !isSigned {
-		hideSecrets(e.Data)
+		errtext.HideSecrets(e.Data)
 	}
 	if id != nil {
 		if err := e.SetAttribute(journal.PrincipalAttribute, id.Name); err != nil {

@@ -29,8 +29,8 @@ type outputPipe struct {
 }
 
 // collectOutput reads a new pipe until all copies of sink are closed.
-func collectOutput() (o *outputPipe, sink *os.File, err error) {
-	o = &outputPipe{tail: tailBuffer{size: maxScanned}, ended: make(chan struct{})}
+func collectOutput(environment []string) (o *outputPipe, sink *os.File, err error) {
+	o = &outputPipe{tail: tailBuffer{size: maxScanned, environment: environment}, ended: make(chan struct{})}
 	if o.source, sink, err = os.Pipe(); err != nil {
 		return nil, nil, err
 	}
@@ -79,6 +79,8 @@ type tailBuffer struct {
 	size  int
 	data  []byte
 	isCut bool // the beginning of the data was dropped
+
+	environment []string // of the program, which may print its secrets
 }
 
 // Write implements [io.Writer]. It never fails.
@@ -100,7 +102,7 @@ func (b *tailBuffer) String() string {
 	if b.isCut { // drop the first line, which may begin inside a secret
 		_, text, _ = strings.Cut(text, "\n")
 	}
-	text = redact.Secrets(text)
+	text = redact.Variables(text, b.environment)
 	if b.isCut || len(text) > maxOutput {
 		text = "…" + strings.ToValidUTF8(text[max(len(text)-maxOutput, 0):], "")
 	}

@@ -52,7 +52,7 @@ func (p Program) Run(ctx context.Context) error {
 
 // Output is [Program.Run], and also returns the last 4 KiB that a successful program has printed, with any secrets in them.
 func (p Program) Output(ctx context.Context) (string, error) {
-	output, sink, err := collectOutput()
+	output, sink, err := collectOutput(append(os.Environ(), p.Env...))
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", p.name(), err)
 	}

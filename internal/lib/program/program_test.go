@@ -129,3 +129,8 @@ func TestProgramDiesWithItsParent(t *testing.T) {
 	require.Error(t, parent.Wait())
 	requireExit(t, echo)
 }
+
+func TestOutputLosesTheSecretsOfTheEnvironment(t *testing.T) {
+	err := program.Program{Command: helper("fail", ""), Env: []string{"DB_PASSWORD=no disk"}}.Run(t.Context())
+	require.EqualError(t, err, os.Args[0]+": exit status 1: ***\n")
+}
