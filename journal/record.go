@@ -16,8 +16,7 @@ type Record struct {
 	Err      error  // why Raw is not a valid event, or nil
 
 	// Redacted is nil unless Raw was redacted before the journal was shared. It
-	// then holds the Merkle leaf hash of the original bytes, so that the
-	// journal's root hash can still be verified.
+	// then holds the Merkle leaf hash that the file states.
 	Redacted *[32]byte
 
 	// Leaf caches the record's Merkle leaf hash once a reader has computed and

@@ -177,23 +177,18 @@ func (l *testJournal) redacted() []byte {
 	return out.Bytes()
 }
 
-// Checkpoints still match a redacted file, and show dropped, moved and changed
-// records.
+// A redacted file can be verified by itself, and no checkpoint calls it altered.
 func TestVerifyRedactedFile(t *testing.T) {
 	t.Parallel()
 	l := newTestJournal(t)
 	text := string(l.redacted())
-	for _, size := range []int{len(l.records), 500} {
-		r := call(t.Context(), text, nil, "verify", "--file", "-", "--checkpoint", l.keepCheckpoint(size, l.key), "--key", l.key.Verifier())
-		require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
-		require.Contains(t, r.err, "3 recorded hash values")
-		require.Regexp(t, `; \d+ records redacted, so their content can't be checked`, r.err)
-		require.Contains(t, r.err, l.checkpoint(len(l.records)).Root.String())
-	}
-	l.records[3].Time = l.records[3].Time.Add(1)
-	for _, size := range []int{len(l.records), 500} {
-		r := call(t.Context(), text, nil, "verify", "--file", "-", "--checkpoint", l.keepCheckpoint(size, l.key), "--key", l.key.Verifier())
-		require.Equal(t, cli.ExitNegative, r.code, r.out+r.err)
+	r := call(t.Context(), text, nil, "verify", "--file", "-")
+	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
+	require.Regexp(t, `; \d+ records redacted, so their content can't be checked`, r.err)
+	for _, command := range [][]string{{"verify"}, {"proof", "2"}} {
+		r = call(t.Context(), text, nil, append(command, "--file", "-", "--checkpoint", l.keepCheckpoint(500, l.key), "--key", l.key.Verifier())...)
+		require.Equal(t, cli.ExitUsage, r.code, r.out+r.err)
+		require.Contains(t, r.err, "use an export without --redact")
 	}
 }
 
@@ -270,15 +265,13 @@ func TestForgedRedactedRecord(t *testing.T) {
 	l := newTestJournal(t)
 	file, key := l.file(l.records, l.key), l.key.Verifier()
 	l.forge(file)
-	for _, more := range [][]string{nil, {"--checkpoint", l.keepCheckpoint(2500, l.key)}, {"--checkpoint", l.keepCheckpoint(len(l.records), l.key)}} {
-		forged := call(t.Context(), "", nil, append([]string{"proof", "2", "--file", file, "--key", key}, more...)...)
-		require.Equal(t, cli.ExitNegative, forged.code, forged.out)
-		require.Empty(t, forged.out)
-		require.Contains(t, forged.err, "record 2 is redacted")
-		require.Contains(t, forged.err, "its content in this file can't be proven")
-		other := call(t.Context(), "", nil, append([]string{"proof", "3", "--file", file, "--key", key}, more...)...)
-		require.Zero(t, other.code, other.err)
-	}
+	forged := call(t.Context(), "", nil, "proof", "2", "--file", file, "--key", key)
+	require.Equal(t, cli.ExitNegative, forged.code, forged.out)
+	require.Empty(t, forged.out)
+	require.Contains(t, forged.err, "record 2 is redacted")
+	require.Contains(t, forged.err, "its content in this file can't be proven")
+	other := call(t.Context(), "", nil, "proof", "3", "--file", file, "--key", key)
+	require.Zero(t, other.code, other.err)
 	r := runVerify(t, "--file", file, "--key", key)
 	require.Contains(t, r.err, "; 1 record redacted, so their content can't be checked")
 }

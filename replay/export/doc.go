@@ -18,9 +18,9 @@
 // checkpoint is a signed note of exactly these records, if the exporter has a
 // key.
 //
-// With [Options.Redact] the first line lists the replaced members as
-// "redacted". A record that was changed has the leaf hash of the original
-// message, as "leaf". The sha256 in the last line covers all lines that no leaf
+// With [Options.Redact] the first line has "redacted", and the last one no
+// checkpoint. A record that was changed states its new leaf hash, as
+// "leaf". The sha256 in the last line covers all lines that no leaf
 // hash covers: the first line, the changed records, and the last line.
 //
 // A [Reader] accepts only the exact bytes that a [Writer] writes, and names the

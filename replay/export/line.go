@@ -113,7 +113,7 @@ func (s *scanner) readManifest() (m Manifest) {
 }
 
 // appendRecord appends the line of a record. For a redacted record, leaf is the
-// hash of the original message, else nil.
+// hash that it states, else nil.
 func appendRecord(b []byte, r *journal.Record, leaf *tlog.Hash) []byte {
 	b = strconv.AppendUint(append(b, recordPrefix...), r.Sequence, 10)
 	b = appendTime(append(b, `,"time":"`...), r.Time)
@@ -164,8 +164,7 @@ func isJSON(r *journal.Record) bool {
 }
 
 // readRecord parses a line into r. The caller sets r.Sequence to the sequence
-// that it expects. Only a redacted file may state the hash of an original
-// message.
+// that it expects. Only a redacted file may state a leaf hash.
 func (s *scanner) readRecord(r *journal.Record, decoder *journal.Decoder, redacted bool) {
 	s.expect(recordPrefix)
 	start := s.pos
@@ -290,8 +289,8 @@ func appendChecksum(b []byte, sum uint32) []byte {
 type Trailer struct {
 	Last uint64 // sequence of the last record, which is the size of the tree
 
-	// Root is the root hash of the tree of all records, as they were
-	// stored.
+	// Root is the root hash of the tree of the records in the file. In a
+	// redacted file it is not the journal's.
 	Root tlog.Hash
 
 	// ViewHash is the hash of the view of the records in the file, as

@@ -2,77 +2,113 @@ package export
 
 import (
 	"bytes"
-	"net/netip"
-	"regexp"
+	"crypto/sha256"
+	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
+	"github.com/leadership-journal/journald/replay/seal"
+	"github.com/leadership-journal/journald/view"
 )
 
-// redactor removes network addresses from records, so that an export can be
-// shared. Each address gets a numbered placeholder, always the same one, so the
-// history still makes sense:
+// redactor removes addresses and free texts from records, so that an export can be
+// shared. Each gets a numbered placeholder, always the same one, so the history
+// still makes sense:
 //
-//	"address":"10.0.0.1:80"              "address":"address-1"
-//	"error":"dial 10.0.0.1:80: refused"  "error":"dial address-1: refused"
+//	"address":"10.0.0.1:80"          "address":"address-1"
+//	"reason":"failed: db-1 is down"  "reason":"failed: text-1"
 //
-// Any nonempty JSON string named "address" is replaced, at any depth and even
-// in an invalid event. In free text ("reason" and "error") the redactor
-// replaces anything that looks like an address, and the hosts that it has
-// learned from earlier addresses and failed DNS lookups. It makes a single
-// pass, so it misses a bare host that it learns about only later.
+// Addresses are few enough to be tried one by one, against any hash that depends on them.
+// So it also withholds the journal's hashes, and the id and the signature of a changed event.
 //
-// The names of candidates and components are kept, even if they are addresses
-// or hosts, because records refer to each other by them. A message that is not
-// JSON could have an address anywhere, so it is emptied.
+// It goes by the names of members, at any depth and even in an invalid event. The names of
+// candidates and components are kept, even if they are addresses or hosts, because records
+// refer to each other by them. A message that is not JSON could have an address anywhere,
+// so it is emptied.
 type redactor struct {
-	placeholders  map[string]string // by address
-	hostsToRedact map[string]bool   // hosts that are replaced in free text, in lower case
-	// namesToKeep has the groups, components, candidates and holders. They are
-	// not replaced in free text.
-	namesToKeep map[string]bool
-
-	hostPattern     *regexp.Regexp // matches a word that may be a host
-	dnsErrorPattern *regexp.Regexp // matches Go's error text for a failed DNS lookup
+	addresses, texts placeholders
 }
 
-func newRedactor() *redactor {
-	return &redactor{
-		placeholders:    map[string]string{},
-		hostsToRedact:   map[string]bool{},
-		namesToKeep:     map[string]bool{},
-		hostPattern:     regexp.MustCompile(`[\pL\pN_](?:[\pL\pN_.-]*[\pL\pN_])?`),
-		dnsErrorPattern: regexp.MustCompile(`\blookup (?:([^\s:]+)(?: on \S+:\d+:|: no such host)|([^\s:]+\.[^\s:]+):)`),
+// placeholders numbers texts by their hashes, since the texts may be long.
+type placeholders map[[sha256.Size]byte]int
+
+func (p placeholders) number(text string) string {
+	key := sha256.Sum256([]byte(text))
+	if p[key] == 0 {
+		p[key] = len(p) + 1
 	}
+	return strconv.Itoa(p[key])
 }
 
-// redactRecord returns the record without its addresses, or nil if it has none.
+func newRedactor() *redactor { return &redactor{placeholders{}, placeholders{}} }
+
+const withheld = "withheld"
+
+// redactRecord returns the redacted record, or nil if it has nothing to withhold.
 func (d *redactor) redactRecord(r *journal.Record) *journal.Record {
 	var raw []byte
 	changed := len(r.Raw) > 0 // a message that is not JSON is emptied
 	if isJSON(r) {
-		d.namesToKeep[r.Event.Group] = true
-		d.namesToKeep[r.Event.Component] = true
-		raw, changed = d.redactJSON(r.Raw)
+		raw, changed = replaceMembers(r.Raw, d.redactMember)
 	}
 	if !changed {
 		return nil
 	}
 
+	raw, _ = replaceMembers(raw, func(depth int, name, text string) string {
+		if depth == 1 && (name == "id" || name == seal.AuthorSignatureAttribute) {
+			return withheld + "-" + strconv.FormatUint(r.Sequence, 10)
+		}
+		return text
+	})
 	redacted := journal.NewRecord(r.Sequence, r.Time, r.Subject, raw)
 	return &redacted
 }
 
-// redactJSON returns JSON text without its addresses. The rest is unchanged.
-func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
-	if !mayHaveAddress(text) {
-		return nil, false
+func (d *redactor) redactMember(_ int, name, text string) string {
+	switch name {
+	case "address":
+		return "address-" + d.addresses.number(text)
+	case "reason", "error", "obstacle", "unfitStandbys":
+		return d.redactText(text)
+	case "rootHash", "viewHash":
+		return withheld
 	}
+	return text
+}
 
+// redactText keeps the word at the start of a reason by which journald tells how a term has ended.
+func (d *redactor) redactText(text string) string {
+	word, _, _ := strings.Cut(text, ":")
+	if strings.HasPrefix(text, journal.NotStarted) {
+		word = journal.NotStarted
+	}
+	switch {
+	case !isKeyword(word):
+		return "text-" + d.texts.number(text)
+	case word == text:
+		return text
+	}
+	return word + ": text-" + d.texts.number(text)
+}
+
+// isKeyword reports whether a reason has a meaning for the view, or for the kind of a term's end.
+func isKeyword(word string) bool {
+	return slices.Contains([]string{
+		journal.EndFailed, journal.NotStarted, journal.EndFinished, view.RestoreReason,
+		words.Expired, words.Released, words.Superseded, words.Silent, words.Unfollowed,
+		words.Unhealthy, words.Transfer, words.Balance, words.Excluded,
+		"lost", "yielded", "resigned", "shutdown", "confirm-timeout", "switchover", "still-holds-lock", "two-processes",
+		"there is a leader, or none is needed",
+	}, word)
+}
+
+// replaceMembers passes each member that is a nonempty string to replace. The rest of the JSON text is unchanged.
+func replaceMembers(text []byte, replace func(depth int, name, text string) string) (out []byte, changed bool) {
 	dec := jsontext.NewDecoder(bytes.NewReader(text))
 	copied := 0 // text[:copied] has been transferred to out
 	for {
@@ -87,20 +123,21 @@ func (d *redactor) redactJSON(text []byte) (out []byte, changed bool) {
 		if dec.PeekKind() != jsontext.KindString {
 			continue
 		}
-		value, err := dec.ReadValue()
-		if err != nil {
+		value, _ := dec.ReadValue()
+		old, _ := jsontext.AppendUnquote(nil, value)
+		if len(old) == 0 {
 			continue
 		}
-
-		if redacted := d.redactedValue(name, value); redacted != nil {
+		if replaced := replace(dec.StackDepth(), name, string(old)); replaced != string(old) {
 			end := int(dec.InputOffset())
-			out = append(out, text[copied:end-len(value)]...)
-			out = append(out, redacted...)
-			copied = end
-			changed = true
+			out = strconv.AppendQuote(append(out, text[copied:end-len(value)]...), replaced) // a placeholder is plain ASCII
+			copied, changed = end, true
 		}
 	}
-	return append(out, text[copied:]...), changed
+	if !changed {
+		return text, false
+	}
+	return append(out, text[copied:]...), true
 }
 
 // isMemberName reports whether a token that was just read is the name of a
@@ -109,147 +146,4 @@ func isMemberName(dec *jsontext.Decoder, token jsontext.Token) bool {
 	// Names and values alternate, so a name leaves an odd number of tokens.
 	parent, length := dec.StackIndex(dec.StackDepth())
 	return token.Kind() == jsontext.KindString && parent == jsontext.KindBeginObject && length%2 == 1
-}
-
-// mayHaveAddress is a quick test that spares most records from being parsed. A
-// member's name could be spelled with \u escapes, so these count as a match.
-func mayHaveAddress(text []byte) bool {
-	for _, part := range []string{`ddress`, `"reason"`, `"error"`, `\u`} {
-		if bytes.Contains(text, []byte(part)) {
-			return true
-		}
-	}
-	return false
-}
-
-// redactedValue returns the redacted value of a member as JSON, or nil if the
-// value needs no change. It also learns the names and hosts that it sees.
-func (d *redactor) redactedValue(name string, value jsontext.Value) []byte {
-	switch name {
-	case "address", "reason", "error", "candidate", "holder":
-	default:
-		return nil
-	}
-
-	raw, err := jsontext.AppendUnquote(nil, value)
-	if err != nil {
-		raw = value // unreachable: the decoder has read the value as a string
-	}
-	text := string(raw)
-
-	var replaced string
-	switch {
-	case text == "":
-		return nil
-	case name == "candidate", name == "holder":
-		d.namesToKeep[text] = true
-		return nil
-	case name == "address":
-		d.addHost(text)
-		replaced = d.placeholder(text)
-	default:
-		replaced = d.redactText(text)
-	}
-	if replaced == text {
-		return nil
-	}
-
-	quoted, err := jsontext.AppendQuote(nil, replaced)
-	if err != nil {
-		return []byte(`""`) // invalid UTF-8
-	}
-	return quoted
-}
-
-// addHost adds the host of an address to those that redactText replaces.
-func (d *redactor) addHost(address string) { d.hostsToRedact[strings.ToLower(hostOf(address))] = true }
-
-// hostOf returns the host of a URL or of a host with an optional port and path.
-// It returns no useful host for an IPv6 address; isAddress recognizes that by
-// its form.
-func hostOf(address string) string {
-	if _, rest, ok := strings.Cut(address, "://"); ok {
-		address = rest
-	}
-	address, _, _ = strings.Cut(address, "/")
-	host, _, _ := strings.Cut(address[strings.LastIndexByte(address, '@')+1:], ":")
-	return strings.TrimRight(host, ".")
-}
-
-// placeholder returns the text that replaces an address or a host.
-func (d *redactor) placeholder(address string) string {
-	word, known := d.placeholders[address]
-	if !known {
-		word = "address-" + strconv.Itoa(len(d.placeholders)+1)
-		d.placeholders[address] = word
-	}
-	return word
-}
-
-// redactText replaces the addresses and hosts in free text.
-func (d *redactor) redactText(text string) string {
-	for _, match := range d.dnsErrorPattern.FindAllStringSubmatch(text, -1) {
-		d.addHost(match[1] + match[2]) // only one of the two groups matches
-	}
-
-	var out strings.Builder
-	for text != "" {
-		// Cut off the next word. Trailing punctuation is not part of it, as in
-		// "dial 10.0.0.1:80: refused" and "10.0.0.1:80->10.0.0.2:80".
-		end := strings.IndexAny(text, " \t\r\n\"'`()[]{}<>,;=|")
-		if end < 0 {
-			end = len(text)
-		}
-		word := strings.TrimRight(text[:end], ":.-")
-		separator := text[len(word):min(end+1, len(text))]
-		text = text[len(word)+len(separator):]
-
-		switch {
-		case d.isAddress(word):
-			if strings.ContainsAny(word, "./") { // don't learn "exit" from "exit:1"
-				d.addHost(word)
-			}
-			word = d.placeholder(word)
-		case !d.namesToKeep[word]:
-			word = d.hostPattern.ReplaceAllStringFunc(word, d.redactHost)
-		}
-		out.WriteString(word)
-		out.WriteString(separator)
-	}
-	return out.String()
-}
-
-// redactHost returns the placeholder of a word if the word is a known host,
-// else the word itself.
-func (d *redactor) redactHost(word string) string {
-	if host := strings.ToLower(word); d.hostsToRedact[host] && !d.namesToKeep[word] {
-		return d.placeholder(host)
-	}
-	return word
-}
-
-// isAddress reports whether a word in free text is an address: a URL, an IP
-// address or a host with a port, each with an optional path, or a text that was
-// an address before. A bare host name is not an address.
-func (d *redactor) isAddress(word string) bool {
-	_, hasPlaceholder := d.placeholders[word]
-	isKnown := hasPlaceholder && !d.namesToKeep[word] && strings.ContainsAny(word, ".:")
-	if isKnown || strings.Contains(word, "://") {
-		return true
-	}
-
-	word, _, _ = strings.Cut(word, "/")
-	host := word
-	if colon := strings.LastIndexByte(word, ':'); colon > 0 {
-		if _, err := strconv.ParseUint(word[colon+1:], 10, 16); err == nil {
-			host = word[:colon]
-		}
-	}
-	if _, err := netip.ParseAddr(host); err == nil {
-		return true
-	}
-
-	// Requiring a letter rules out a time of day, such as 10:30.
-	hasPort := host != word
-	return hasPort && strings.ContainsFunc(host, unicode.IsLetter)
 }

@@ -33,14 +33,12 @@ func TestRedactedJournalHasSameView(t *testing.T) {
 		want, have := stored.Apply(&all[i]), redacted.Apply(&got[i])
 		require.Equal(t, want.Verdict, have.Verdict, i)
 		require.Equal(t, all[i].Subject, got[i].Subject)
-		tree.Append(seal.Leaf(&all[i]))
+		tree.Append(seal.Leaf(new(journal.NewRecord(got[i].Sequence, got[i].Time, got[i].Subject, got[i].Raw))))
 	}
 	end := r.End()
-	require.Equal(t, tree.Root(), end.Root, "proofs of what was stored hold for what is given away")
+	require.Equal(t, tree.Root(), end.Root, "no hash depends on what was withheld")
 	require.Equal(t, redacted.Hash(), end.ViewHash)
-	c, err := seal.Open([]byte(end.Checkpoint), end.Key)
-	require.NoError(t, err)
-	require.Equal(t, seal.Checkpoint{Origin: "journald/j-1", Size: 4000, Root: tree.Root(), View: stored.Hash()}, c)
+	require.Empty(t, end.Checkpoint)
 	for name, g := range stored.Groups() {
 		for component, c := range g.Components {
 			other := redacted.Group(name).Components[component]
@@ -55,21 +53,22 @@ func TestRedactedJournalHasSameView(t *testing.T) {
 
 func TestRedactedMembers(t *testing.T) {
 	const head = `{"specversion":"1.0","id":"1","source":"candidate/a","type":"leadership.confirm.v1","subject":"g/c","data":`
+	changed := func(n string) string { return strings.Replace(head, `"id":"1"`, `"id":"withheld-`+n+`"`, 1) }
 	texts := []struct{ from, to string }{
-		{head + `{"session":"s","candidate":"http://a:1","address":"http://a:1","attempt":1}}`, head + `{"session":"s","candidate":"http://a:1","address":"address-1","attempt":1}}`},
-		{head + `{"address":"b","address2":"b","properties":{"address":"http://a:1","x":"address"}}}`, head + `{"address":"address-2","address2":"b","properties":{"address":"address-1","x":"address"}}}`},
+		{head + `{"session":"s","candidate":"http://a:1","address":"http://a:1","attempt":1}}`, changed("1") + `{"session":"s","candidate":"http://a:1","address":"address-1","attempt":1}}`},
+		{head + `{"address":"b","address2":"b","properties":{"address":"http://a:1","x":"address"}}}`, changed("2") + `{"address":"address-2","address2":"b","properties":{"address":"address-1","x":"address"}}}`},
 		{` { "address" : "b" , "a":["address","b"] } `, ` { "address" : "address-2" , "a":["address","b"] } `},
 		{`{"\u0061ddress":"\u0062"}`, `{"\u0061ddress":"address-2"}`},
 		{`{"address":""}`, `{"address":""}`},
 		{`{"address":null,"b":{"address":7}}`, `{"address":null,"b":{"address":7}}`},
 		{`{"address":"address-1"}`, `{"address":"address-3"}`},
 		{`"address"`, `"address"`},
-		{
-			`{"error":"Get \"http://a:1\": dial tcp 10.0.0.7:80->[fd00::1]:443: connection refused (10.0.0.7)","reason":"lost"}`,
-			`{"error":"Get \"address-1\": dial tcp address-4->[address-5]:443: connection refused (address-6)","reason":"lost"}`,
-		},
-		{`{"reason":"jm.svc:80 at 12:30: b, jm.svc. 3 of 5"}`, `{"reason":"address-7 at 12:30: address-2, address-8. 3 of 5"}`},
-		{`{"address":"jm.svc","reason":"no jm.svc."}`, `{"address":"address-8","reason":"no address-8."}`},
+		{`{"error":"db-1 is down","reason":"lost","obstacle":"db-2"}`, `{"error":"text-1","reason":"lost","obstacle":"text-2"}`},
+		{`{"reason":"db-1 is down","cause":{"reason":"db-1: down"}}`, `{"reason":"text-1","cause":{"reason":"text-3"}}`},
+		{`{"reason":"failed: db-1"}`, `{"reason":"failed: text-4"}`},
+		{`{"reason":"` + journal.NotStarted + `: db-1"}`, `{"reason":"` + journal.NotStarted + `: text-5"}`},
+		{`{"authorsig":"c2ln","data":{"id":"a","address":"b"}}`, `{"authorsig":"withheld-13","data":{"id":"a","address":"address-2"}}`},
+		{`{"viewHash":"11-ab","rootHash":"cd"}`, `{"viewHash":"withheld","rootHash":"withheld"}`},
 		{`not JSON, http://a:1`, ``},
 		{`{"address":"c","address":"d"}`, ``},
 	}
@@ -103,48 +102,13 @@ func redactTexts(t *testing.T, texts ...string) (results, lines []string) {
 	return results, strings.Split(string(file), "\n")
 }
 
-// A host reveals as much as its address.
-func TestRedactedHosts(t *testing.T) {
-	reasons := []struct{ from, to string }{
-		// Not known as a host yet.
-		{"host db-f.corp is broken", "host db-f.corp is broken"},
-		{"", ""},
-		{"host db-f.corp is broken", "host address-2 is broken"},
-		{"DB-F.corp. (db-f.corp's disk), /mnt/db-f.corp!", "address-2. (address-2's disk), /mnt/address-2!"},
-		{"x-db-f.corp, db-f.corporate, db-f", "x-db-f.corp, db-f.corporate, db-f"},
-		{"db-f.corp:81/healthz and 10.0.0.9:80/healthz failed", "address-3 and address-4 failed"},
-		{"dial tcp: lookup db-g.corp on 10.0.0.2:53: no such host", "dial tcp: lookup address-5 on address-6: no such host"},
-		{"lookup db-h: no such host", "lookup address-7: no such host"},
-		{"lookup db-i.corp.: i/o timeout", "lookup address-8.: i/o timeout"},
-		{"db-g.corp and db-h are gone", "address-5 and address-7 are gone"},
-		{"lookup failed: timeout", "lookup failed: timeout"},
-		{"it failed with exit:1", "it failed with address-9"},
-		{"exit 1 of http://db-j/x", "exit 1 of address-10"},
-		{"db-j", "address-11"},
+// No guess can be tested against a file that is the same for all addresses and texts.
+func TestRedactedFileDoesNotDependOnWhatItWithholds(t *testing.T) {
+	file := func(host string) []string {
+		_, lines := redactTexts(t, `{"id":"1","data":{"address":"http://`+host+`:80"}}`, `{"id":"2","data":{"reason":"`+host+` is down"}}`)
+		return lines
 	}
-	var texts []string
-	for _, c := range reasons {
-		texts = append(texts, `{"reason":"`+c.from+`"}`)
-	}
-	texts[1] = `{"address":"pekko.tcp://flink@db-f.corp:6123/user/rpc"}`
-	got, _ := redactTexts(t, texts...)
-	for i, c := range reasons {
-		if i != 1 {
-			require.Equal(t, `{"reason":"`+c.to+`"}`, got[i])
-		}
-	}
-}
-
-// A candidate that is named by its host keeps that name everywhere.
-func TestNamesAreNotRedacted(t *testing.T) {
-	const head = `{"specversion":"1.0","id":"1","source":"candidate/a","type":"leadership.confirm.v1","subject":"g/c","data":`
-	got, _ := redactTexts(t,
-		head+`{"session":"s","candidate":"web-1","address":"http://web-1:80","attempt":1}}`,
-		head+`{"session":"s","candidate":"web-1","address":"http://c:80","attempt":2}}`,
-		`{"reason":"web-1 is to lead c, http://web-1:80 is not there"}`,
-	)
-	require.Equal(t, head+`{"session":"s","candidate":"web-1","address":"address-1","attempt":1}}`, got[0])
-	require.Equal(t, `{"reason":"web-1 is to lead c, address-1 is not there"}`, got[2])
+	require.Equal(t, file("10.0.0.1"), file("db-2"))
 }
 
 // A redacted record has no leaf hash of its own. The checksum covers it, and

@@ -16,7 +16,7 @@ import (
 // Options configure a [Writer].
 type Options struct {
 	Last   uint64    // sequence of the last record
-	Redact bool      // replace addresses
+	Redact bool      // replace addresses and free texts; the file is then not signed
 	Key    *seal.Key // if not nil, the file ends with a signed checkpoint
 
 	// Until is signed with the records, see [Trailer.Until]. It needs a Key.
@@ -42,7 +42,7 @@ type Options struct {
 //
 // The last line states the hash of the view, the state derived from the
 // records, so the writer builds that view as it goes. Its memory grows with the
-// view and, when it redacts, with the number of addresses and names. A Writer
+// view and, when it redacts, with the number of addresses and texts. A Writer
 // is not safe for concurrent use.
 type Writer struct {
 	output  io.Writer
@@ -50,12 +50,8 @@ type Writer struct {
 	checker *integrityChecker // computes the lines of hashes and checksums
 
 	// view is built from the records as they are written.
-	view *view.View
-	// unredactedView is built from the records before redaction, since a
-	// signed checkpoint must describe the real journal. It is the same
-	// object as view unless the file is both redacted and signed.
-	unredactedView *view.View
-	redactor       *redactor // nil unless Options.Redact is set
+	view     *view.View
+	redactor *redactor // nil unless Options.Redact is set
 
 	unflushedLines      []byte // output that has not been flushed yet
 	isBeforeResumePoint bool   // output is discarded until Options.From is reached
@@ -77,12 +73,9 @@ func NewWriter(out io.Writer, o Options) *Writer {
 		isBeforeResumePoint: o.From > 1,
 	}
 
-	w.unredactedView = w.view
 	if o.Redact {
-		w.redactor = newRedactor()
-		if o.Key != nil {
-			w.unredactedView = view.New()
-		}
+		// The journal's checkpoint would give the addresses away, and one of the changed records would contradict it.
+		w.redactor, w.options.Key, w.options.Checkpoint, w.options.CheckpointKey = newRedactor(), nil, "", ""
 	}
 	return w
 }
@@ -119,15 +112,8 @@ func (w *Writer) addRecord(r *journal.Record) {
 		w.checker.skipTo(r.Sequence - 1)
 	}
 
-	leaf := seal.Leaf(r)
 	start := len(w.unflushedLines)
-	if w.redactor == nil {
-		w.unflushedLines = appendRecord(w.unflushedLines, r, nil)
-		w.view.Apply(r)
-	} else {
-		w.addRedacted(r, w.redactor.redactRecord(r), leaf)
-	}
-
+	leaf := w.addLine(r)
 	w.lineChecksum = checksum(w.lineChecksum, w.unflushedLines[start:])
 	hashLines := w.checker.addLeafHashes(w.lineChecksum, false, leaf)
 	if len(hashLines) > 0 {
@@ -143,24 +129,24 @@ func (w *Writer) addRecord(r *journal.Record) {
 	w.unflushedLines = append(w.unflushedLines, hashLines...)
 }
 
-// addRedacted appends the line of a record, or of its redacted version if that
-// is not nil. The leaf hash is that of the original message.
-func (w *Writer) addRedacted(r, redacted *journal.Record, leaf tlog.Hash) {
-	if w.unredactedView != w.view {
-		w.unredactedView.Apply(r)
+// addLine appends the line of a record, and returns the leaf hash of what it has written.
+func (w *Writer) addLine(r *journal.Record) tlog.Hash {
+	var redacted *journal.Record
+	if w.redactor != nil {
+		redacted = w.redactor.redactRecord(r)
 	}
 	if redacted == nil {
 		w.unflushedLines = appendRecord(w.unflushedLines, r, nil)
 		w.view.Apply(r)
-		return
+		return seal.Leaf(r)
 	}
 
-	// The leaf hash does not cover the redacted text, so the digest in the
-	// last line has to.
-	start := len(w.unflushedLines)
+	// A reader takes a stated leaf hash as it is, so the digest in the last line covers the text.
+	start, leaf := len(w.unflushedLines), seal.Leaf(redacted)
 	w.unflushedLines = appendRecord(w.unflushedLines, redacted, &leaf)
 	w.checker.digest.Write(w.unflushedLines[start:])
 	w.view.Apply(redacted)
+	return leaf
 }
 
 // flush writes the finished lines, unless they come before Options.From.
@@ -189,9 +175,6 @@ func (w *Writer) Close() error {
 	end.Checkpoint, end.Key = w.options.Checkpoint, w.options.CheckpointKey
 	if w.options.Key != nil && last > 0 {
 		checkpoint := seal.Checkpoint{Size: last, Root: end.Root, View: end.ViewHash, Until: w.options.Until}
-		if w.unredactedView != w.view && w.options.Lost == nil {
-			checkpoint.View = w.unredactedView.Hash()
-		}
 		signed, err := w.options.Key.Sign(checkpoint)
 		if err != nil {
 			return fmt.Errorf("export: %w", err)

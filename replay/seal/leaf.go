@@ -23,8 +23,8 @@ const leafPrefix = 0
 //
 // Both numbers are in decimal.
 //
-// A redacted record has the hash of the original message. So it keeps its place
-// in the tree, but the hash proves nothing about its new content.
+// A redacted record has the hash that its file states, which proves nothing
+// about its content.
 func Leaf(r *journal.Record) (leaf tlog.Hash) {
 	if r.Redacted != nil {
 		return *r.Redacted

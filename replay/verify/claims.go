@@ -79,6 +79,9 @@ func newClaimChecker(
 func (c *claimChecker) addBatch(batch []journal.Record) error {
 	for i := range batch {
 		r := &batch[i]
+		if r.Redacted != nil {
+			continue // its hashes are withheld
+		}
 		checkpoint, ok := r.Event.Data.(*journal.Checkpoint)
 		if ok && r.Err == nil && !c.ignoreCheckpointRecords {
 			c.addCheckpoint(r, checkpoint)

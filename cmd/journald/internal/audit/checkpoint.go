@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/utf8text"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/replay/seal"
 )
@@ -332,4 +333,13 @@ func trimLines(text []byte) (trimmed []byte) {
 		trimmed = append(append(trimmed, bytes.TrimSpace(line)...), '\n')
 	}
 	return trimmed
+}
+
+// refuseRedacted keeps a kept checkpoint from calling a redacted file altered.
+func (r *checkpointReader) refuseRedacted(records []journal.Record) error {
+	if r.kept == nil || !slices.ContainsFunc(records, func(r journal.Record) bool { return r.Redacted != nil }) {
+		return nil
+	}
+	return cli.UsageError(errors.New(
+		"a redacted file lacks the hashes that a checkpoint confirms; leave out --checkpoint, or use an export without --redact"))
 }

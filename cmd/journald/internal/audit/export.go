@@ -45,9 +45,9 @@ func newExport(r *cli.Remote) *cobra.Command {
 			"A file is written as FILE.partial and renamed when it is complete. After an interruption\n" +
 			"the same command continues. An incomplete output lacks the last line, {\"end\": ...}, and\n" +
 			"all commands refuse it.\n\n" +
-			"--redact address replaces addresses, and texts in reasons and errors that look like an\n" +
-			"address or contain its host. Names and other texts stay, even if they contain addresses.\n" +
-			"The hash of each redacted record stays, so an address can be guessed.\n\n" +
+			"--redact address replaces addresses, and the free text of reasons and errors. Names,\n" +
+			"properties and labels stay. The file has none of the journal's hashes and signatures,\n" +
+			"by which an address could be guessed, so no checkpoint can confirm it.\n\n" +
 			"--data reads the files of an embedded server that is stopped, and writes nothing there.\n" +
 			"It lists the damaged and missing records, and the exit code is 1 if there are any. In the\n" +
 			"export a note takes the place of each, so the others keep their sequences. After an\n" +

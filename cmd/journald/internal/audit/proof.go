@@ -260,7 +260,7 @@ func (p *proofCommand) readRecord(
 			}
 		}
 		progress.Update(tree.Size())
-		return nil
+		return p.refuseRedacted(records)
 	})
 	progress.Clear()
 	switch {

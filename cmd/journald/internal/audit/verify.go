@@ -153,7 +153,8 @@ func (v *verifyCommand) readJournal(
 	progress := v.NewProgress("verify", reader.Last)
 	defer progress.Clear()
 
-	summary, err := verify.Run(ctx, progressSource{Source: reader, progress: progress}, verify.Options{
+	records := progressSource{Source: comparableSource{reader, &v.checkpoints}, progress: progress}
+	summary, err := verify.Run(ctx, records, verify.Options{
 		Claims:  claims,
 		Authors: v.authors,
 		Report:  v.violations.add,
@@ -274,5 +275,20 @@ func (w progressSource) Each(ctx context.Context, from uint64, fn func([]journal
 		}
 		w.progress.Update(batch[len(batch)-1].Sequence)
 		return ctx.Err()
+	})
+}
+
+// comparableSource ends before records that a kept checkpoint can't be compared with.
+type comparableSource struct {
+	replay.Source
+	checkpoints *checkpointReader
+}
+
+func (s comparableSource) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
+	return s.Source.Each(ctx, from, func(batch []journal.Record) error {
+		if err := s.checkpoints.refuseRedacted(batch); err != nil {
+			return err
+		}
+		return fn(batch)
 	})
 }
