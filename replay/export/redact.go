@@ -23,7 +23,7 @@ import (
 //	"reason":"failed: db-1 is down"  "reason":"failed: text-1"
 //
 // Addresses are few enough to be tried one by one, against any hash that depends on them.
-// So it also withholds the journal's hashes, and the id and the signature of a changed event.
+// So it also withholds the journal's hashes, and the id and the signature of a client's changed event.
 //
 // It goes by the names of members, at any depth and even in an invalid event. The names of
 // candidates and components are kept, even if they are addresses or hosts, because records
@@ -60,7 +60,8 @@ func (d *redactor) redactRecord(r *journal.Record) *journal.Record {
 	}
 
 	raw, _ = replaceMembers(raw, func(depth int, name, text string) string {
-		if depth == 1 && (name == "id" || name == seal.AuthorSignatureAttribute) {
+		isClientsID := name == "id" && r.Event.Role() != journal.RoleProjector // verify needs journald's own, which depend on no text
+		if depth == 1 && (isClientsID || name == seal.AuthorSignatureAttribute) {
 			return withheld + "-" + strconv.FormatUint(r.Sequence, 10)
 		}
 		return text
@@ -73,7 +74,7 @@ func (d *redactor) redactMember(_ int, name, text string) string {
 	switch name {
 	case "address":
 		return "address-" + d.addresses.number(text)
-	case "reason", "error", "obstacle", "unfitStandbys":
+	case "reason", "error", "obstacle", "unfitStandbys", "incident":
 		return d.redactText(text)
 	case "rootHash", "viewHash":
 		return withheld

@@ -4,6 +4,8 @@ package export_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"
+	"github.com/leadership-journal/journald/replay/verify"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -121,5 +124,27 @@ func TestEditedRedactedRecordIsDetected(t *testing.T) {
 		require.NotEqual(t, text, changed)
 		require.Contains(t, checkFault(t, []byte(changed)).Error(), "wrong checksum", fmt.Sprint(edit))
 		require.Contains(t, checkFault(t, []byte(updateChecksums(changed))).Error(), "wrong digest", fmt.Sprint(edit))
+	}
+}
+
+// The keywords that stay are those on which the rules depend.
+func TestRedactionCausesNoViolation(t *testing.T) {
+	files, err := filepath.Glob("../testdata/v*/*.jsonl")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	violations := func(text []byte) (sequences []uint64) {
+		_, err := verify.Run(t.Context(), newReader(text), verify.Options{
+			Report: func(v verify.Violation) { sequences = append(sequences, v.Sequence) },
+		})
+		require.NoError(t, err)
+		return sequences
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		all, err := readRecords(t, newReader(text), 1)
+		require.NoError(t, err, file)
+		redacted := exportRecords(t, all, export.Options{Last: all[len(all)-1].Sequence, Redact: true})
+		require.Equal(t, violations(text), violations(redacted), file)
 	}
 }

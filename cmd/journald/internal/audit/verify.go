@@ -153,7 +153,7 @@ func (v *verifyCommand) readJournal(
 	progress := v.NewProgress("verify", reader.Last)
 	defer progress.Clear()
 
-	records := progressSource{Source: comparableSource{reader, &v.checkpoints}, progress: progress}
+	records := progressSource{Source: comparableSource{reader, v.checkpoints}, progress: progress}
 	summary, err := verify.Run(ctx, records, verify.Options{
 		Claims:  claims,
 		Authors: v.authors,
