@@ -48,7 +48,7 @@ func TestFilesFromPowerShell(t *testing.T) {
 
 	wait.Until(t, "there is a checkpoint", func() bool { return s.run("checkpoint").code == 0 })
 	checkpoint := save("kept.note", s.must("checkpoint"))
-	s.must("verify", "--checkpoint", checkpoint)
+	s.must("verify", "--checkpoint", checkpoint, "--key", strings.TrimSpace(s.must("checkpoint", "--keys")))
 	s.must("verify", "--file", save("journal.jsonl", s.must("export")), "--authors", authors)
 	s.must("test", save("first.yaml", "name: first\nsteps:\n  - grant: {component: rest, candidate: a, session: S1}\n"))
 }

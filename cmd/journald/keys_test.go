@@ -45,11 +45,11 @@ func TestReplacedKeyIsNoForgery(t *testing.T) {
 	}
 	s.must("verify", "--checkpoint", kept+"2")
 
-	require.NoError(t, os.Remove(kept+".keys")) // earlier versions saved none
+	require.NoError(t, os.Remove(kept+".keys"))
 	for _, command := range []string{"checkpoint --extends", "proof 2 --checkpoint", "verify --checkpoint"} {
 		r := s.run(append(strings.Fields(command), kept)...)
-		require.Zero(t, r.code, r.err)
-		require.Contains(t, r.err, "kept.note.keys is missing")
+		require.Equal(t, cli.ExitUsage, r.code, r.err)
+		require.Regexp(t, `can't be checked without .*kept.note.keys.* --key`, r.err)
 	}
 
 	// The guide's recovery of a lost file.

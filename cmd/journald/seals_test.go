@@ -259,6 +259,7 @@ func TestCheckpointAsPeopleSaveIt(t *testing.T) {
 	t.Parallel()
 	s := sealedJournal(t)
 	note, file := s.must("checkpoint"), filepath.Join(t.TempDir(), "kept.note")
+	require.NoError(t, os.WriteFile(file+".keys", []byte(s.must("checkpoint", "--keys")), 0o600))
 	windows := strings.ReplaceAll(note, "\n", "\r\n")
 	for text, want := range map[string]int{
 		strings.TrimSpace(note):                   cli.ExitOK,

@@ -126,7 +126,7 @@ func TestVerifyInvalidFlags(t *testing.T) {
 		says string
 	}{
 		{[]string{"--file", file, "-o", "yaml"}, "-o yaml is not one of table, json, jsonl"},
-		{[]string{"--file", file, "--checkpoint", kept}, "--checkpoint with --file needs --key"},
+		{[]string{"--file", file, "--checkpoint", kept}, "pass the signer's key as --key"},
 		{[]string{"--file", file, "--checkpoint", kept, "--key", "nonsense"}, `"nonsense" is not a public key`},
 		{[]string{"--file", "nowhere.jsonl"}, "nowhere.jsonl"},
 		{[]string{"--file", file, "--checkpoint", "nowhere.note", "--key", l.key.Verifier()}, "nowhere.note"},

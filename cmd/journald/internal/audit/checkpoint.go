@@ -30,8 +30,8 @@ import (
 // checkpoint can later detect any change to those records.
 //
 // Signatures are verified with the keys in --key and those saved with the
-// checkpoint. Without any, the server's keys are trusted, which does not protect
-// against a dishonest server.
+// checkpoint. Without a saved checkpoint and --key, the server's keys are trusted,
+// which does not protect against a dishonest server.
 type checkpointReader struct {
 	*cli.Remote
 	keys     []string // trusted public keys
@@ -55,7 +55,7 @@ func newCheckpoint(r *cli.Remote) *cobra.Command {
 			"  all of them      journald checkpoint --extends FILE   (fast, by a proof)\n" +
 			"                   journald verify --checkpoint FILE    (reads each record)\n\n" +
 			"--save also writes the public keys of all instances to FILE.keys. Keep both files: the\n" +
-			"commands trust those keys and each --key, and without any the keys of the server.\n" +
+			"commands trust those keys and each --key, and refuse FILE without any.\n" +
 			"journald makes a checkpoint every 10,000 records, and a minute after a record.\n\n" +
 			"Exit codes of --extends: 1 if records have changed, 6 if only the signing key is new.",
 		Example: "  journald checkpoint --save journal.note\n" +
@@ -272,8 +272,8 @@ func noteError(err error) error {
 }
 
 // readCheckpoint reads a checkpoint from a file. The file has the signed text,
-// or the output of -o json. The signed text does not contain the public key, so
-// if the auditor has no keys, those of the server are used.
+// or the output of -o json. It needs the auditor's keys, since those that a
+// server or an export offers could be a forger's.
 func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
 	text, err := utf8text.ReadFile(file)
 	if err != nil {
@@ -294,25 +294,14 @@ func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*se
 	if err := r.trustSavedKeys(file); err != nil {
 		return nil, err
 	}
-	offered := []string{saved.Key}
-	if saved.Key == "" && len(r.keys) == 0 {
-		var newest api.Checkpoint
-		err := r.Get(ctx, "/v1/checkpoint", &newest)
-		if p, ok := errors.AsType[*cli.Problem](err); ok && p.Type == api.ProblemPrefix+"not-sealed" {
-			return nil, cli.UsageError(fmt.Errorf(
-				"%s: the server has no checkpoint yet, so its key is unknown; use --key", file))
-		}
-		if err != nil {
-			return nil, err
-		}
-		offered = append(presentKeys(&newest), newest.FormerKeys...)
+	if len(r.keys) == 0 && saved.Key != "" { // the output of -o json has them
+		r.keys = presentKeys(&saved)
 	}
-
-	c, err := seal.Open(text, r.trustedKeys(offered...)...)
+	c, err := seal.Open(text, r.keys...)
 	if errors.Is(err, seal.ErrUnknownKey) && len(r.keys) == 0 {
-		return nil, cli.UsageError(fmt.Errorf(
-			"%s: %w, which the server no longer knows, as after a restore; pass the key that was printed with the checkpoint as --key",
-			file, err))
+		return nil, cli.UsageError(fmt.Errorf("the signature of %s can't be checked without %s: restore that file, "+
+			"or pass the signer's key as --key; `journald checkpoint --keys` lists the server's, which the operator should confirm",
+			file, file+keysSuffix))
 	}
 	if errors.Is(err, seal.ErrUnknownKey) && r.keysFile != "" {
 		err = fmt.Errorf("%w. That shows no change of records, but none can be compared with it. "+

@@ -22,10 +22,6 @@ const keysSuffix = ".keys"
 func (r *checkpointReader) trustSavedKeys(checkpointFile string) error {
 	keys, err := keyfile.ReadPublicKeys(checkpointFile + keysSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
-		if len(r.keys) == 0 {
-			fmt.Fprintf(r.Err, "warning: %s is missing, so keys are trusted unchecked; restore that file, or use --key\n",
-				checkpointFile+keysSuffix)
-		}
 		return nil
 	}
 	if err != nil {

@@ -67,7 +67,7 @@ func newVerify(r *cli.Remote) *cobra.Command {
 			"  signatures   each signed event is unchanged, and its key is in --authors\n" +
 			"With a server also its newest checkpoint and its snapshots, and that each target shows\n" +
 			"the leader of the view. It trusts the keys that were saved with --checkpoint and each\n" +
-			"--key, and without any the keys of the server.\n\n" +
+			"--key, and without these flags the keys of the server.\n\n" +
 			"Each violation is a line with the sequence of its record. For a single record use\n" +
 			"`journald proof`, which is faster: verify always reads all records.\n\n" +
 			"Exit codes: 0 without a violation, 1 with one, 3 if there is no known violation but a\n" +

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,16 +22,10 @@ import (
 // signature.
 //
 // A checkpoint that none of the auditor's keys has signed is reported as a
-// violation, and yields no claims. Without such keys, a server's own are trusted.
-// An exported file could contain any key, so it requires the auditor's.
+// violation, and yields no claims.
 func (v *verifyCommand) checkpointFlagClaims(ctx context.Context) ([]verify.Claim, error) {
 	if v.checkpoint == "" {
 		return nil, nil
-	}
-
-	if _, err := os.Stat(v.checkpoint + keysSuffix); err != nil && len(v.checkpoints.keys) == 0 && v.source.File != "" {
-		return nil, cli.UsageError(fmt.Errorf(
-			"--checkpoint with --file needs --key, or the keys that `journald checkpoint` saved with the checkpoint: %w", err))
 	}
 
 	c, err := v.checkpoints.readCheckpoint(ctx, v.checkpoint)
