@@ -85,6 +85,9 @@ func isReloadable(key string) bool {
 		strings.HasPrefix(key, "auth.limits")
 }
 
+// IsSet reports whether the user has set a key, even if to its default.
+func (e *Effective) IsSet(key string) bool { return e.origin(key).Kind != FromDefault }
+
 // origin returns the origin of a value. A policy value that a group inherits
 // has the origin of the same key under defaults.policy.
 func (e *Effective) origin(key string) Origin {

@@ -165,6 +165,19 @@ func TestSignInAsksUserInfo(t *testing.T) {
 	}
 }
 
+func TestSessionRemembersAnUnverifiedEmail(t *testing.T) {
+	t.Parallel()
+	p := idp.New(t)
+	control := oidcControl(p)
+	control.Rules = access.Rules{{Role: "observer", To: []string{"oidc:" + idp.Email}}}
+	b := startBrowserWith(t, p, control)
+	p.SignInAs(idp.Claims{"email_verified": nil})
+	require.Equal(t, 303, b.signIn().status)
+	a := b.send("GET", "/v1/groups/shop", "")
+	require.Equal(t, 403, a.status)
+	require.Contains(t, a.body, "set auth.oidc.nameClaim: email")
+}
+
 func TestSignInWithManyGroups(t *testing.T) {
 	t.Parallel()
 	p, groups := idp.New(t), idp.Groups(1000)

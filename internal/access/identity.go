@@ -18,6 +18,9 @@ type Identity struct {
 	// Name has the form KIND:NAME, such as token:alice.
 	Name string
 
+	// IsUnverified is set if the sender may have chosen its name, so that only a pattern for its whole kind matches that.
+	IsUnverified bool
+
 	// Aliases are further names of the same identity, such as the groups of
 	// a person. Rules can name them too.
 	Aliases []string
@@ -104,7 +107,11 @@ func NameFromContext(ctx context.Context) string {
 // Matches reports whether a pattern, such as token:web-*, matches the name of
 // the identity or one of its aliases.
 func (id *Identity) Matches(pattern string) bool {
-	return Match(pattern, id.Name) ||
+	name := id.Name
+	if id.IsUnverified {
+		name = name[:strings.IndexByte(name, ':')+1]
+	}
+	return Match(pattern, name) ||
 		slices.ContainsFunc(id.Aliases, func(alias string) bool { return Match(pattern, alias) })
 }
 

@@ -143,6 +143,7 @@ func (n *Node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
 		Issuer:      c.Issuer,
 		Audience:    c.Audience,
 		NameClaim:   c.NameClaim,
+		TrustsName:  n.effective.IsSet("auth.oidc.nameClaim"),
 		GroupsClaim: c.GroupsClaim,
 		Clients:     c.Clients,
 		Redirect:    c.Redirect,

@@ -22,6 +22,9 @@ type OIDCOptions struct {
 	NameClaim   string // the claim with the user's name, such as email
 	GroupsClaim string // the claim with the user's groups
 
+	// TrustsName accepts an email as the name even if the provider does not say that it has verified it.
+	TrustsName bool
+
 	// Clients are the other clients of the provider that may get tokens for
 	// journald. A name may end with *.
 	Clients []string
@@ -141,6 +144,10 @@ func (o *OIDC) checkClient(c claims, audiences []string) error {
 
 const groupPrefix = "oidc-group:"
 
+// unverifiedHint begins the hint of an identity whose name is unverified, by which a session remembers that.
+const unverifiedHint = "the token lacks email_verified, so no rule for that address applies; " +
+	"if people can't choose their address, set auth.oidc.nameClaim: email"
+
 func personIdentity(name string, expires time.Time) *access.Identity {
 	return &access.Identity{Name: "oidc:" + name, Candidates: []string{name}, Expires: expires}
 }
@@ -169,6 +176,9 @@ func (o *OIDC) identity(c claims, expires time.Time) (*access.Identity, error) {
 		}
 	}
 	id.Hint = o.explainMissingGroups(c)
+	if id.IsUnverified = o.opts.NameClaim == "email" && c["email_verified"] == nil && !o.opts.TrustsName; id.IsUnverified {
+		id.Hint = strings.TrimSuffix(unverifiedHint+"; "+id.Hint, "; ")
+	}
 	return id, nil
 }
 

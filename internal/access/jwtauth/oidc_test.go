@@ -45,6 +45,26 @@ func advance(d time.Duration) { <-time.After(d) }
 
 func in(d time.Duration) int64 { return time.Now().Add(d).Unix() }
 
+func TestEmailWithoutVerificationMatchesNoName(t *testing.T) {
+	p := idp.New(t)
+	token := p.Token(idp.Claims{"email_verified": nil})
+	id, err := identify(newOIDC(p), token)
+	require.NoError(t, err)
+	for pattern, want := range map[string]bool{
+		"oidc:" + idp.Email: false, "oidc:" + idp.Email[:1] + "*": false, "oidc:*": true, "*": true, "oidc-group:sre": true,
+	} {
+		require.Equal(t, want, id.Matches(pattern), pattern)
+	}
+	require.Contains(t, id.Hint, "set auth.oidc.nameClaim: email")
+
+	id, err = identify(jwtauth.NewOIDC(jwtauth.OIDCOptions{
+		Issuer: p.URL, Audience: idp.ClientID, NameClaim: "email", TrustsName: true,
+		Client: &http.Client{Transport: p}, Logger: slog.New(slog.DiscardHandler),
+	}), token)
+	require.NoError(t, err)
+	require.True(t, id.Matches("oidc:"+idp.Email))
+}
+
 func TestIDTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := idp.New(t)

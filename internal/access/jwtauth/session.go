@@ -127,6 +127,7 @@ func (k sessionKey) decode(cookie string, named []string) (*access.Identity, err
 		return nil, err
 	}
 	id.Session, id.Hint = true, fields[fieldHint]
+	id.IsUnverified = strings.HasPrefix(id.Hint, unverifiedHint)
 	id.Aliases = strings.FieldsFunc(fields[fieldAliases], func(r rune) bool { return r == '\n' })
 
 	digests := map[string]bool{}
