@@ -29,7 +29,7 @@ type Config struct {
 	Insecure bool `json:"insecure"`
 	// Profiling lets admins take Go's profiles of this instance at /debug/pprof/.
 	Profiling bool `json:"profiling,omitzero"`
-	// Hosts are further names that requests on a loopback address may have.
+	// Hosts are further names for requests on a loopback address, and for browsers without identities.
 	Hosts      []string   `json:"hosts"`
 	TLS        ServerTLS  `json:"tls"`
 	Auth       Auth       `json:"auth"`

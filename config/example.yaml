@@ -10,7 +10,7 @@
 # Let admins take Go's profiles of this instance at /debug/pprof/.
 # profiling: false
 
-# Additional Host headers to accept on loopback, such as the name of a reverse proxy.
+# Additional Host headers to accept on loopback, and from browsers if there are no identities, such as a reverse proxy's name.
 # hosts: []
 
 # Certificate of the HTTP API, and the CA of the clients' certificates. The files are read again when they change.
@@ -25,7 +25,7 @@
 #     issuer: ""
 #     audience: ""              # journald's client ID
 #     clients: []               # other applications that may get tokens for journald
-#     nameClaim: email
+#     nameClaim: email          # leave it out to require email_verified
 #     groupsClaim: groups
 #     ca: ""
 #     redirect: ""              # https://HOST/auth/callback lets the page sign in

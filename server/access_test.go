@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -208,6 +209,35 @@ func TestForeignHost(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, response.Body.Close())
 		require.Equal(t, want, response.StatusCode, host)
+	}
+}
+
+// Beyond loopback, programs may use any name. A browser may do so only if it has to identify itself.
+func TestForeignHostOfABrowser(t *testing.T) {
+	t.Parallel()
+	open, closed := start(t, options{}).handler, startTeam(t, options{}).handler
+	for _, c := range []struct {
+		host   string
+		header http.Header
+		want   int
+	}{
+		{"other.example", http.Header{"User-Agent": {"curl/8"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"node"}, "Accept-Language": {"*"}, "Sec-Fetch-Mode": {"cors"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"Mozilla/5.0 (Windows NT) WindowsPowerShell/5.1"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"Mozilla/5.0"}}, 421},
+		{"other.example", http.Header{"User-Agent": {"curl/8"}, "Accept-Language": {""}}, 421},
+		{"other.example", http.Header{"Origin": {"http://other.example"}}, 421},
+		{"other.example", http.Header{"Sec-Fetch-Site": {"same-origin"}}, 421},
+		{"192.0.2.1:8086", http.Header{"User-Agent": {"Mozilla/5.0"}}, 200},
+	} {
+		status := func(h http.Handler) int {
+			request, answer := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/groups", http.NoBody), httptest.NewRecorder()
+			request.Host, request.Header = c.host, c.header
+			h.ServeHTTP(answer, request)
+			return answer.Code
+		}
+		require.Equal(t, c.want, status(open), c)
+		require.Equal(t, 401, status(closed), c)
 	}
 }
 

@@ -10,13 +10,13 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 )
 
-// checkHost protects a server on loopback against DNS rebinding.
+// checkHost protects against DNS rebinding.
 //
-// Such a server often has no authentication, since only this machine can reach
-// it. But a web site can point its own name at 127.0.0.1, and a local browser
+// A server on loopback or on a trusted network often has no authentication. But
+// a web site can point its own name at that address, and a visitor's browser
 // then treats journald as part of that site. These requests still carry the
-// site's name in the Host header. So on loopback, only local names and those in
-// Options.Hosts are accepted.
+// site's name in the Host header. So only local names and those in Options.Hosts
+// are accepted on loopback, and from any browser unless it must identify itself.
 func (s *Server) checkHost(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
@@ -24,14 +24,23 @@ func (s *Server) checkHost(h http.Handler) http.Handler {
 			host = name
 		}
 
-		if isOnLoopback(r) && !isLocalName(host) && !slices.Contains(s.opts.Hosts, strings.ToLower(host)) {
+		isExposed := isOnLoopback(r) || (isFromBrowser(r) && s.opts.Access() == nil)
+		if isExposed && !isLocalName(host) && !slices.Contains(s.opts.Hosts, strings.ToLower(host)) {
 			s.refuse(w, r, api.NewError(http.StatusMisdirectedRequest, "foreign-host",
-				"this address is for requests to localhost; "+
-					"add the name that you use to the list hosts of the configuration"))
+				"journald does not know this host name, which another site could have pointed at it; "+
+					"use an IP address or localhost, or add the name to the list hosts of the configuration"))
 			return
 		}
 		h.ServeHTTP(w, r)
 	})
+}
+
+// isFromBrowser goes by headers that a page can't remove. Over plain HTTP a browser sends no Sec-Fetch headers, and a page
+// may replace its User-Agent, which leaves Accept-Language. Node's fetch sends that too, but with a lone Sec-Fetch-Mode.
+func isFromBrowser(r *http.Request) bool {
+	has := func(name string) bool { return r.Header[name] != nil }
+	return has("Origin") || has("Sec-Fetch-Site") || (has("Accept-Language") && !has("Sec-Fetch-Mode")) ||
+		(strings.HasPrefix(r.UserAgent(), "Mozilla/") && !strings.Contains(r.UserAgent(), "PowerShell"))
 }
 
 // isOnLoopback reports whether a request has reached a loopback address.

@@ -108,7 +108,7 @@ type Options struct {
 	HasApprovals func(group string) bool
 
 	// Hosts are the names that requests on a loopback address may have,
-	// beside localhost and addresses.
+	// beside localhost and addresses. Without identities that holds for all browsers.
 	Hosts []string
 
 	// Lost returns the tree of the records that are gone for good, or nil. An export

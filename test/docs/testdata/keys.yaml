@@ -1,5 +1,5 @@
 # Descriptions of the keys without a comment that can be read apart from the code.
-Config.Hosts: Additional `Host` headers to accept on loopback, such as a reverse proxy's name.
+Config.Hosts: Additional `Host` headers to accept on loopback, and from browsers if there are no identities, such as a reverse proxy's name.
 ServerTLS.Cert: PEM file with the certificate. It is read again when it changes.
 ServerTLS.Key: PEM file with its key.
 TLS.CA: PEM file with the authorities for the servers' certificates.
@@ -68,7 +68,7 @@ Policy.Optional: "The components that may be scaled to zero without an alert. Us
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
 Retention.ForgetAfter: "How long departed candidates and ended elections stay in the lists, if retention is on. The minimum is 1h, and 0 means no limit."
-OIDCAuth.NameClaim: "The claim with a person's name, which rules match as `oidc:NAME`."
+OIDCAuth.NameClaim: "The claim with a person's name, which rules match as `oidc:NAME`. Unless it is set, an email needs `email_verified`."
 OIDCAuth.GroupsClaim: "The claim with a person's groups, which rules match as `oidc-group:NAME`."
 Lease.LockDelay: "How long the next election waits after a leader crashes or fails, so that the old leader's in-flight requests can finish."
 Receiver.Name: "A unique name, under which journald remembers what it has delivered."
