@@ -14,7 +14,7 @@ spec:
     high-availability.storageDir: s3://my-bucket/flink-ha
     # Otherwise the jar's volume replaces the first one of a spec.podTemplate.
     kubernetes.operator.pod-template.merge-arrays-by-name: "true"
-    # journald.server: http://journald:8086 # reports to journald, see journald.yaml
+    # journald.server: https://journald:8086 # reports to journald, with a token: see journald.yaml
   jobManager:
     replicas: 2
     resource:

@@ -13,8 +13,8 @@ import (
 // the one that docs/operations/install.md pushes.
 func TestGuidesPullThePushedImage(t *testing.T) {
 	for source, overrides := range map[string][]string{
-		`deploy/helm/`:                       {`image.repository="$IMAGE"`, `image.tag="$VERSION"`},
-		`deploy/kubernetes/(single|cluster)`: {"newName: YOUR-IMAGE", "newTag: YOUR-VERSION"},
+		`deploy/helm/`: {`image.repository="$IMAGE"`, `image.tag="$VERSION"`},
+		`deploy/kubernetes/(observer|tls-cluster)`: {"newName: YOUR-IMAGE", "newTag: YOUR-VERSION"},
 	} {
 		blocks := codeBlocksWith(t, regexp.MustCompile(source))
 		require.NotEmpty(t, blocks, source)

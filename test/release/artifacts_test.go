@@ -78,9 +78,10 @@ func runImage(t *testing.T, s *docpage.Shell, image string) {
 
 func testChart(t *testing.T, s *docpage.Shell) {
 	s.Run("make release VERSION=0.2.0-rc.1 ARTIFACTS=kubernetes DIST='next release' && mv 'next release' next")
-	rendered := s.Run(testenv.Helm(t) + " template next/leader-journald-0.2.0-rc.1.tgz --kube-version 1.25.0 --set monitoring.enabled=true")
+	rendered := s.Run(testenv.Helm(t) + " template next/leader-journald-0.2.0-rc.1.tgz --kube-version 1.25.0 " +
+		"--set monitoring.enabled=true,config.insecure=true")
 	require.Contains(t, rendered, "alert: NoLeader")
-	for _, text := range []string{rendered, s.Run("cat next/leader-journald.yaml"), s.Run("cat next/leader-journald-cluster.yaml")} {
+	for _, text := range []string{rendered, s.Run("cat next/*-observer.yaml"), s.Run("cat next/*-tls-cluster.yaml")} {
 		require.Contains(t, text, " image: team/journald:0.2.0-rc.1\n")
 	}
 }

@@ -6,17 +6,17 @@ import (
 )
 
 // buildKubernetes adds the Helm chart and two plain manifests to the release:
-// one for a single instance and one for a cluster. They are copies of the files
+// one for an observer and one for a cluster. They are copies of the files
 // in deploy/, rewritten to refer to the release's image and version.
 func (r *release) buildKubernetes(context.Context) error {
-	const single, cluster = project + ".yaml", project + "-cluster.yaml"
+	const observer, cluster = project + "-observer.yaml", project + "-tls-cluster.yaml"
 	image := " image: " + r.image + ":" + r.version
 	chart := tree{}
 
 	err := errors.Join(
-		r.files.read(single, "deploy/kubernetes/single/journald.yaml"),
-		r.files.read(cluster, "deploy/kubernetes/cluster/journald.yaml"),
-		r.files.replace(single, ` image: .+`, image),
+		r.files.read(observer, "deploy/kubernetes/observer/journald.yaml"),
+		r.files.read(cluster, "deploy/kubernetes/tls-cluster/journald.yaml"),
+		r.files.replace(observer, ` image: .+`, image),
 		r.files.replace(cluster, ` image: .+`, image),
 
 		chart.read(project, "deploy/helm/"+project),

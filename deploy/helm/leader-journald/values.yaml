@@ -11,11 +11,14 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
+# Choose who may reach the API: identities (config.auth and tls.secretName),
+# everybody (config.insecure: true), or no other pod (loopback: true).
+# On loopback one replica only observes, and people use a port-forward.
+loopback: false
+
 # journald's configuration file. The chart sets listen, data, nats.replicas and
 # nats.cluster, and derives the RBAC rules from the rest.
 config:
-  # Without tls and auth, only the NetworkPolicy protects the API.
-  insecure: true
   log: {format: json}
   observe:
     sources: [kubernetes]

@@ -22,7 +22,26 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
-const template = "helm template leader-journald " + chart + " -n leader-journald --kube-version 1.25.0 "
+const (
+	undecided = "helm template leader-journald " + chart + " -n leader-journald --kube-version 1.25.0 "
+	template  = undecided + "--set config.insecure=true "
+)
+
+// tlsCluster has the values of the bases with that name.
+const tlsCluster = `replicas: 3
+tls: {secretName: leader-journald-tls}
+secrets: [leader-journald-tokens]
+config:
+  auth:
+    tokens: /etc/leader-journald/secrets/leader-journald-tokens/tokens
+    rules:
+      - {role: admin, to: ["token:admin"]}
+      - {role: observer, to: ["token:prometheus"]}
+monitoring:
+  endpoint:
+    authorization: {credentials: {name: leader-journald-prometheus, key: token}}
+    tlsConfig: {serverName: leader-journald.leader-journald, ca: {secret: {name: leader-journald-tls, key: ca.crt}}}
+`
 
 // Flux drops a link that leaves the chart, so the chart has copies. The
 // manifests are made from them, so this test comes first.
@@ -50,18 +69,35 @@ metadata:
 `
 	s := newShell(t)
 	noise := regexp.MustCompile(`(?m)^(# Source: .*)?\n`) // differs between versions of Helm
+	s.Write("tls.yaml", tlsCluster)
 	for base, text := range map[string]string{
-		"single":     namespace + s.Run(template+"--no-hooks"),
-		"cluster":    namespace + s.Run(template+"--no-hooks --set replicas=3"),
-		"monitoring": s.Run(template + "--set monitoring.enabled=true -s templates/monitoring.yaml"),
+		"observer":       namespace + s.Run(undecided+"--no-hooks --set loopback=true"),
+		"tls-cluster":    namespace + s.Run(undecided+"--no-hooks -f tls.yaml"),
+		"tls-monitoring": s.Run(undecided + "-f tls.yaml --set monitoring.enabled=true -s templates/monitoring.yaml"),
 	} {
 		docpage.CheckGeneratedFile(t, root+"deploy/kubernetes/"+base+"/journald.yaml", header+noise.ReplaceAllString(text, ""))
 	}
 }
 
+func TestChartDemandsAChoiceOfAccess(t *testing.T) {
+	s := newShell(t)
+	for _, flags := range []string{"", "--is-upgrade", "--set tls.secretName=a", "--set config.auth.tokens=a", "--set config.insecure=false"} {
+		_, err := s.Try(undecided + flags)
+		for _, flag := range []string{"--set tls.secretName=", "--set config.insecure=true", "--set loopback=true"} {
+			require.ErrorContains(t, err, flag, flags)
+		}
+	}
+	for _, flags := range []string{"replicas=3", "monitoring.enabled=true"} {
+		_, err := s.Try(undecided + "--set loopback=true," + flags)
+		require.ErrorContains(t, err, "set loopback=false")
+	}
+	require.Contains(t, s.Run(template+"--set loopback=true"), "listen: 127.0.0.1:8086")
+	require.NotContains(t, s.Run(undecided+"--set tls.secretName=a,config.auth.tokens=a,replicas=3"), "insecure")
+}
+
 func TestValues(t *testing.T) {
 	s := newShell(t)
-	s.Run("helm lint --strict " + chart)
+	s.Run("helm lint --strict --set loopback=true " + chart)
 	for values, name := range map[string]string{
 		"replicas: 2":                                         "replicas",
 		"storage: {sise: 1Gi}":                                "sise",
@@ -77,11 +113,11 @@ func TestValues(t *testing.T) {
 		"config: {groups: [{name: a, targets: [{name: b}]}]}": "kind",
 	} {
 		s.Write("values.yaml", values)
-		_, err := s.Try(template + "-f values.yaml")
+		_, err := s.Try(undecided + "-f values.yaml")
 		require.ErrorContains(t, err, "schema", values)
 		require.ErrorContains(t, err, name)
 	}
-	_, err := s.Try("helm template 1st " + chart)
+	_, err := s.Try("helm template 1st --set loopback=true " + chart)
 	require.ErrorContains(t, err, "begin it with a letter")
 
 	tag := "1.2@sha256:" + strings.Repeat("a", 64)

@@ -23,7 +23,7 @@ func TestManifestAndKustomize(t *testing.T) {
 	c := newCluster(t)
 	c.apply("kube-system", "scheduler.yaml")
 	c.defineMonitoring()
-	c.Run("mkdir dist && cp deploy/kubernetes/single/journald.yaml dist/leader-journald.yaml")
+	c.Run("mkdir dist && cp deploy/kubernetes/observer/journald.yaml dist/leader-journald-observer.yaml")
 	if strings.Contains(c.Run("kubectl version --client"), "v1.20.") { // that of Debian 12
 		c.Replace = []string{"resources:\n  - deploy", "bases:\n  - deploy"}
 	}
@@ -35,11 +35,12 @@ func TestManifestAndKustomize(t *testing.T) {
 	c.Follow(steps[1:])
 
 	require.Equal(t, "YOUR-IMAGE:YOUR-VERSION", c.statefulSet(name, name).Spec.Template.Spec.Containers[0].Image)
+	c.Run("kubectl apply -k deploy/kubernetes/tls-monitoring")
 	objects := c.Run("kubectl get -o yaml -n " + name + " pdb,networkpolicy,servicemonitor,prometheusrule " + name)
 	require.Contains(t, objects, "alert: NoLeader")
 	require.Contains(t, c.Run("kubectl get configmap -o yaml -l grafana_dashboard -n "+name), `"panels"`)
 
-	c.Run("kubectl apply -k deploy/kubernetes/cluster")
+	c.Run("kubectl apply -k deploy/kubernetes/tls-cluster")
 	require.EqualValues(t, 3, *c.statefulSet(name, name).Spec.Replicas)
 }
 
@@ -59,7 +60,7 @@ func TestHelm(t *testing.T) {
 	require.Contains(t, c.Run(validate+"http://127.0.0.1:8099 2>&1"), "nats.replicas is not compared")
 
 	c.reportRunning("journald", "journald")
-	_, err := c.Try("helm upgrade journald -n journald --set replicas=1 " + chart)
+	_, err := c.Try("helm upgrade journald -n journald --set replicas=1,config.insecure=true " + chart)
 	require.ErrorContains(t, err, "replicas can't be lowered")
 }
 

@@ -56,8 +56,11 @@ func (c *cluster) rollOut(namespace, name string) {
 	container := pod.Spec.Containers[0]
 	for i := range *set.Spec.Replicas {
 		for _, probe := range []*corev1.Probe{container.LivenessProbe, container.ReadinessProbe} {
-			get := probe.HTTPGet
-			c.Await(fmt.Sprintf("curl -fsSk %s://127.0.0.1:%d%s", get.Scheme, 8086+i, get.Path), "")
+			if get := probe.HTTPGet; get != nil {
+				c.Await(fmt.Sprintf("curl -fsSk %s://127.0.0.1:%d%s", get.Scheme, 8086+i, get.Path), "")
+			} else {
+				c.Await(strings.Join(probe.Exec.Command, " "), "")
+			}
 		}
 	}
 }

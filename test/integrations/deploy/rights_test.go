@@ -52,7 +52,7 @@ func TestRights(t *testing.T) {
 			c := newCluster(t)
 			namespace := kubeenv.Namespace(t, c.config)
 			c.Write("values.yaml", "config: "+strings.ReplaceAll(task.config, "NS", namespace))
-			c.Run("helm install journald -f values.yaml -n " + namespace + " " + chart)
+			c.Run("helm install journald --set loopback=true -f values.yaml -n " + namespace + " " + chart)
 			path := "/apis/rbac.authorization.k8s.io/v1/" +
 				strings.ReplaceAll(task.roles+"/NS:journald:"+name, "NS", namespace)
 			var role rbacv1.Role

@@ -3,6 +3,8 @@
 package druidha_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +27,7 @@ const (
 // testJournald checks that journald follows an election and can order a
 // transfer, and that failover still works after journald is killed.
 func testJournald(t *testing.T) {
-	server := bin.Start(t, "--data", t.TempDir(), "--config", configuration)
+	server := bin.Start(t, "--data", t.TempDir(), "--config", groupsOfTheConfiguration(t))
 	c := newCluster(t)
 	disks := map[*node]*loopdisk.Disk{}
 	for _, name := range []string{"a", "b"} {
@@ -66,6 +68,16 @@ func testJournald(t *testing.T) {
 	disks[a].Fill()
 	c.awaitLeader(b)
 	c.requireNoOverlap()
+}
+
+// groupsOfTheConfiguration leaves out the certificate and the tokens.
+func groupsOfTheConfiguration(t *testing.T) string {
+	text, err := os.ReadFile(configuration)
+	require.NoError(t, err)
+	_, groups, _ := strings.Cut(string(text), "\ngroups:")
+	file := filepath.Join(t.TempDir(), "journald.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("groups:"+groups), 0o600))
+	return file
 }
 
 // awaitTerm returns when the journal has the node as the leader.

@@ -56,7 +56,7 @@ func newShop(t *testing.T) *shop {
 `)
 	s.Link(root + "deploy")
 	s.Write("values.yaml", "config:"+s.settings)
-	s.Run("helm template journald deploy/helm/leader-journald -n shop -f values.yaml " +
+	s.Run("helm template journald deploy/helm/leader-journald -n shop -f values.yaml --set loopback=true " +
 		"-s templates/rbac.yaml -s templates/serviceaccount.yaml | kubectl create --validate=false -f -")
 
 	core := clientset.New(t, s.config).CoreV1()

@@ -129,7 +129,8 @@ func testOneReplica(t *testing.T) {
 	// The journal and its signing key outlive the pod.
 	i.kubectl("rollout restart statefulset")
 	i.awaitRollout()
-	i.awaitLeader("web-1")
+	i.Await(i.journald("0", "get leaders demo"), "demo/… web-1 …")
+	i.Run("! kubectl exec client -- journald get leaders --timeout 3s --server http://leader-journald.leader-journald:8086")
 	i.Run(i.journald("0", "verify"))
 	i.requireNoCrash(t)
 
@@ -141,7 +142,8 @@ func testOneReplica(t *testing.T) {
 
 func testThreeReplicas(t *testing.T) {
 	i := installation{newShell(t), "leader-journald"}
-	i.Run("kubectl apply -f dist/leader-journald-cluster.yaml")
+	i.Run("kubectl create namespace " + i.name)
+	i.Run("helm install " + i.name + " " + packagedChart + " -n " + i.name + " --set replicas=3,config.insecure=true")
 	i.awaitRollout()
 	i.Run(i.journald("0", "publish grant demo/web candidate=web-1 session=1"))
 
@@ -161,7 +163,7 @@ func testThreeReplicas(t *testing.T) {
 	i.Await(i.journald("0", "get leaders demo"), "demo/cart … cart-1 …\ndemo/web … web-1 …")
 	i.Run(i.journald("0", "verify"))
 	i.requireNoCrash(t)
-	i.Run("kubectl delete -f dist/leader-journald-cluster.yaml")
+	i.Run("helm uninstall " + i.name + " -n " + i.name + " && kubectl delete namespace " + i.name)
 }
 
 // testHelm changes the configuration. The leader keeps its term while the pods
@@ -177,7 +179,7 @@ func testHelm(t *testing.T) {
 	const term = "kubectl get lease shop-billing -o 'jsonpath={.spec.holderIdentity} {.spec.acquireTime}'"
 	before := i.Run(term)
 
-	i.Run(steps[len(steps)-1].Command + " --set config.log.format=text")
+	i.Run(steps[len(steps)-2].Command + " --set config.log.format=text")
 	i.awaitRollout()
 	require.Contains(t, i.kubectl("logs journald-0"), "journald listens on")
 	require.Equal(t, before, i.Run(term))
@@ -192,7 +194,7 @@ func testGrowth(t *testing.T) {
 	i.Write("values.yaml", "affinity: {nodeAffinity: {}}") // five pods share three nodes
 	apply := func(replicas int) {
 		i.Run(fmt.Sprintf("helm template %s deploy/helm/leader-journald -n %[1]s -f values.yaml "+
-			"--set image.repository=$IMAGE,image.tag=$VERSION,replicas=%d | kubectl apply -f -", i.name, replicas))
+			"--set image.repository=$IMAGE,image.tag=$VERSION,config.insecure=true,replicas=%d | kubectl apply -f -", i.name, replicas))
 		i.awaitRollout()
 	}
 	records := func(replica string) string { return i.Run(i.journald(replica, `export | grep '^{"sequence"'`)) }

@@ -123,7 +123,7 @@ func testEpisodes(t *testing.T) {
 	i.Run("mkdir /run/cluster/programs && cp -L operator $(type -P journald) /run/cluster/programs")
 	i.Run("for name in " + namespaces + "; do kubectl create namespace $name; done")
 	i.Write("values.yaml", strings.Replace(episodeValues, "PAGER", p.url, 1))
-	i.Run("helm install journald " + packagedChart + " -n journald -f values.yaml")
+	i.Run("helm install journald " + packagedChart + " -n journald -f values.yaml --set config.insecure=true")
 	i.awaitRollout()
 	stop := i.Start("kubectl -n journald port-forward service/journald 8086")
 	i.Await("journald status", "…finds no workload…\n"+scheduler) // it runs in no pod

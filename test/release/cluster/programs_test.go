@@ -12,7 +12,7 @@ import (
 // testPrograms takes an operator and `journald run --lease` through a rollout, a crash and a drain of their node.
 func testPrograms(t *testing.T) {
 	i := installation{newShell(t), "journald"}
-	i.Run("helm install journald dist/leader-journald-$VERSION.tgz -n journald --create-namespace")
+	i.Run("helm install journald dist/leader-journald-$VERSION.tgz -n journald --create-namespace --set config.insecure=true")
 	i.awaitRollout()
 	stop := i.Start("kubectl -n journald port-forward service/journald 8086")
 	i.Link(root + "bin/cluster/operator")

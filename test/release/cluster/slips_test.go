@@ -31,7 +31,7 @@ func testSlips(t *testing.T) {
 
 	// Argo CD runs the hook before the first installation, when the Secret of a variable may be missing too.
 	require.Contains(t, r.runRenderedHook("--set extraEnvFrom[0].secretRef.name=later", "Complete"), "is not compared")
-	r.Run("helm install journald " + packagedChart + " -n journald -f values.yaml -f seal.yaml")
+	r.Run("helm install journald " + packagedChart + " -n journald -f values.yaml -f seal.yaml --set config.insecure=true")
 	r.awaitRollout()
 	r.Run(r.journald("0", "publish grant demo/web candidate=web-1 session=1"))
 
@@ -61,7 +61,8 @@ func (r release) refuses(command, message string) {
 
 // runRenderedHook runs the hook as a tool does that renders the chart without the cluster. It returns the log.
 func (r release) runRenderedHook(flags, outcome string) string {
-	r.Run("helm template journald " + packagedChart + " -n journald -s templates/preflight.yaml " + flags + " >hook.yaml")
+	r.Run("helm template journald " + packagedChart + " -n journald -s templates/preflight.yaml --set config.insecure=true " +
+		flags + " >hook.yaml")
 	job := r.kubectl("apply -f hook.yaml -o name | grep ^job")
 	r.kubectl("wait --timeout 2m --for condition=" + outcome + " " + job)
 	return r.kubectl("logs " + job)

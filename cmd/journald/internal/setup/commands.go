@@ -18,5 +18,6 @@ func Commands(r *cli.Remote) []*cobra.Command {
 		newNATS(r.Process),
 		newNotify(r.Process),
 		newMan(),
+		newProbe(),
 	}
 }

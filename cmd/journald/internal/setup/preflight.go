@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -80,10 +79,8 @@ func awaitJournal(ctx context.Context, servers []string, timeout time.Duration, 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	// Like a kubelet's probe, the request has no credentials and accepts any certificate. The new
-	// configuration need not have the CA of the running servers, and a forged answer can only refuse it.
-	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} //nolint:gosec // see above
-	client := &http.Client{Transport: transport, Timeout: timeout / time.Duration(len(servers)+1)}
+	// The new configuration need not have the CA of the running servers, and a forged answer can only refuse it.
+	client := &http.Client{Transport: probeTransport(), Timeout: timeout / time.Duration(len(servers)+1)}
 
 	failures := make([]error, len(servers))
 	for range retry.Backoff(ctx, 250*time.Millisecond, time.Second) {

@@ -50,9 +50,40 @@ labels:
 {{- if or .Values.tls.secretName (.Values.config.tls).cert }}https{{ else }}http{{ end -}}
 {{- end }}
 
+{{/* Not empty if clients must identify themselves, as journald decides it. */}}
+{{- define "journald.hasIdentities" -}}
+{{- $auth := .Values.config.auth | default dict -}}
+{{- if or $auth.rules $auth.tokens ($auth.kubernetes).audience ($auth.oidc).issuer (.Values.config.tls).clientCA }}true{{ end -}}
+{{- end }}
+
+{{/* A default would either open the API to all pods, or cut the clients of an upgraded release off. */}}
+{{- define "journald.requireAccess" -}}
+{{- if .Values.loopback -}}
+  {{- if or (gt (int .Values.replicas) 1) .Values.monitoring.enabled -}}
+    {{- fail "with loopback=true neither other replicas nor Prometheus can reach journald: set loopback=false, and choose identities or config.insecure=true" -}}
+  {{- end -}}
+{{- else if not (or .Values.config.insecure (and (include "journald.hasIdentities" .) (eq (include "journald.scheme" .) "https"))) -}}
+  {{- fail (join "\n" (list "choose who may reach journald's API:"
+    "  clients with identities:     --set tls.secretName=SECRET -f FILE, with config.auth in FILE (see docs/operations/deploy-on-kubernetes.md)"
+    "  any pod, without TLS:        --set config.insecure=true (as in charts up to 0.7.0; without config.auth any pod may move any leader)"
+    "  no pod, to observe only:     --set loopback=true (one replica, for a port-forward)")) -}}
+{{- end -}}
+{{- end }}
+
+{{/* Takes the root and a path. The kubelet can't reach the pod's loopback. */}}
+{{- define "journald.probe" -}}
+{{- $scheme := include "journald.scheme" .root -}}
+{{- if .root.Values.loopback -}}
+exec: {command: [journald, probe, "{{ $scheme }}://127.0.0.1:8086{{ .path }}"]}
+{{- else -}}
+httpGet: {path: {{ .path }}, port: http, scheme: {{ upper $scheme }}}
+{{- end -}}
+{{- end }}
+
 {{- define "journald.config" -}}
+{{- include "journald.requireAccess" . -}}
 {{- $name := include "journald.name" . -}}
-{{- $fixed := dict "listen" ":8086" "data" "/data" -}}
+{{- $fixed := dict "listen" (ternary "127.0.0.1:8086" ":8086" (not (empty .Values.loopback))) "data" "/data" -}}
 {{- if .Values.tls.secretName -}}
   {{- $_ := set $fixed "tls" (dict "cert" "/etc/leader-journald/tls/tls.crt" "key" "/etc/leader-journald/tls/tls.key") -}}
 {{- end -}}

@@ -1,5 +1,4 @@
 {{- $name := include "journald.name" . }}
-{{- $scheme := include "journald.scheme" . | upper }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -59,11 +58,11 @@ spec:
             - {name: http, containerPort: 8086}
             - {name: cluster, containerPort: 6222}
           livenessProbe:
-            httpGet: {path: /livez, port: http, scheme: {{ $scheme }}}
+            {{- include "journald.probe" (dict "root" . "path" "/livez") | nindent 12 }}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}
+            {{- include "journald.probe" (dict "root" . "path" "/readyz") | nindent 12 }}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

@@ -75,8 +75,7 @@ metadata:
 data:
   config.yaml: |
     data: /data
-    insecure: true
-    listen: :8086
+    listen: 127.0.0.1:8086
     log:
       format: json
     observe:
@@ -171,7 +170,7 @@ spec:
         app.kubernetes.io/name: leader-journald
         app.kubernetes.io/instance: "leader-journald"
       annotations:
-        checksum/config: 88a78d54802f6888d7e1ee9f3abc732090127cba6ad7bea395daf7036b0c0b32
+        checksum/config: f84afbd12891d13496e68e2b3c3c0bf23347ddd4845a35d129ba6ecee8e4d0f5
     spec:
       serviceAccountName: leader-journald
       # The variables of a Service named journald would look like settings.
@@ -197,11 +196,11 @@ spec:
             - {name: http, containerPort: 8086}
             - {name: cluster, containerPort: 6222}
           livenessProbe:
-            httpGet: {path: /livez, port: http, scheme: HTTP}
+            exec: {command: [journald, probe, "http://127.0.0.1:8086/livez"]}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: HTTP}
+            exec: {command: [journald, probe, "http://127.0.0.1:8086/readyz"]}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

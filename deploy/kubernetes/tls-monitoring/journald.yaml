@@ -385,4 +385,14 @@ spec:
       app.kubernetes.io/instance: "leader-journald"
   endpoints:
     - port: http
-      scheme: http
+      scheme: https
+      authorization:
+        credentials:
+          key: token
+          name: leader-journald-prometheus
+      tlsConfig:
+        ca:
+          secret:
+            key: ca.crt
+            name: leader-journald-tls
+        serverName: leader-journald.leader-journald

@@ -74,13 +74,22 @@ metadata:
     app.kubernetes.io/instance: "leader-journald"
 data:
   config.yaml: |
+    auth:
+      rules:
+      - role: admin
+        to:
+        - token:admin
+      - role: observer
+        to:
+        - token:prometheus
+      tokens: /etc/leader-journald/secrets/leader-journald-tokens/tokens
     data: /data
-    insecure: true
     listen: :8086
     log:
       format: json
     nats:
       cluster:
+        ca: /etc/leader-journald/tls/ca.crt
         listen: 0.0.0.0:6222
         name: leader-journald
         routes:
@@ -91,6 +100,9 @@ data:
     observe:
       sources:
       - kubernetes
+    tls:
+      cert: /etc/leader-journald/tls/tls.crt
+      key: /etc/leader-journald/tls/tls.key
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -180,7 +192,7 @@ spec:
         app.kubernetes.io/name: leader-journald
         app.kubernetes.io/instance: "leader-journald"
       annotations:
-        checksum/config: 311d887d55eecab6950428b444366ae658127abe00faa8c9fe50dd55bcf4016a
+        checksum/config: a928231e285b3a4d3b5c0ce2cb16156063a086961abbc1ab4ac3db880c020bc7
     spec:
       serviceAccountName: leader-journald
       # The variables of a Service named journald would look like settings.
@@ -214,11 +226,11 @@ spec:
             - {name: http, containerPort: 8086}
             - {name: cluster, containerPort: 6222}
           livenessProbe:
-            httpGet: {path: /livez, port: http, scheme: HTTP}
+            httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: HTTP}
+            httpGet: {path: /readyz, port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
@@ -235,9 +247,13 @@ spec:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/leader-journald/config, readOnly: true}
+            - {name: tls, mountPath: /etc/leader-journald/tls, readOnly: true}
+            - {name: secret-0, mountPath: /etc/leader-journald/secrets/leader-journald-tokens, readOnly: true}
       volumes:
         - {name: tmp, emptyDir: {}}
         - {name: config, configMap: {name: leader-journald}}
+        - {name: tls, secret: {secretName: "leader-journald-tls"}}
+        - {name: secret-0, secret: {secretName: "leader-journald-tokens"}}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
