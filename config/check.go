@@ -140,6 +140,21 @@ func (c *checker) access() {
 			"or set the top-level key insecure: true if the network restricts access")
 }
 
+// IsOnLoopback reports whether the HTTP API and the journal's NATS servers have only addresses of this machine.
+func (c *Config) IsOnLoopback() bool {
+	addresses := slices.Concat([]string{c.Listen, c.NATS.Listen, c.NATS.Cluster.Listen}, c.NATS.Cluster.Routes, strings.Split(c.NATS.URL, ","))
+	return !slices.ContainsFunc(addresses, func(address string) bool {
+		if address = strings.TrimSpace(address); address == "" {
+			return false
+		}
+		if !strings.Contains(address, "://") {
+			address = "//" + address
+		}
+		u, err := url.Parse(address)
+		return err != nil || !loopback(u.Hostname())
+	})
+}
+
 func loopback(host string) bool {
 	if host == "localhost" {
 		return true

@@ -76,8 +76,8 @@ type NATS struct {
 	// disk, and for strong reads of a replicated journal.
 	SystemCredentials string `json:"systemCredentials"`
 	TLS               TLS    `json:"tls"`
-	// AssumeSync vouches that the servers have `sync_interval: always`, so that
-	// `journald check` passes without the system account.
+	// AssumeSync vouches that the servers have `sync_interval: always`. Without the
+	// system account a new journal needs it, and so does `journald check` to pass.
 	AssumeSync bool `json:"assumeSync"`
 	// Domain is the JetStream domain that stores the journal, if the servers are
 	// leaf nodes.
@@ -90,7 +90,8 @@ type NATS struct {
 	// prints.
 	Identities bool `json:"identities"`
 
-	Replicas int `json:"replicas"` // number of copies of the journal
+	// Replicas is the number of copies of the journal. With `nats.cluster` the default is 3.
+	Replicas int `json:"replicas"`
 	// MaxBytes is the maximum size of the journal. It is required for an
 	// external server.
 	MaxBytes Bytes `json:"maxBytes"`

@@ -473,7 +473,7 @@ func TestLeaseThatCannotOutlastAnElection(t *testing.T) {
 	require.Contains(t, warnings(embedded, "duration: 10s, renewEvery: 3s"), "lease.duration: 10s lets a leader outlast 4.9s")
 	require.Contains(t, warnings(external, ""), "Set it to 20s or more")
 	require.Empty(t, warnings(external, "duration: 20s"))
-	require.Contains(t, warnings("nats: {cluster: {name: c, listen: 127.0.0.1:6222, routes: ['nats://b:6222']}}\n", ""), "nats.replicas: is 1")
+	require.Contains(t, warnings("nats: {replicas: 1, cluster: {name: c, listen: 127.0.0.1:6222, routes: ['nats://b:6222']}}\n", ""), "nats.replicas: is 1")
 }
 
 func TestOmittedElection(t *testing.T) {

@@ -71,7 +71,7 @@ nats:
   # credentials: /etc/leader-journald/journald.creds
   # systemCredentials: ""       # to verify that the servers sync each write to disk, and for strong reads
   # tls: {ca: "", cert: "", key: ""}
-  # assumeSync: false           # vouch for sync_interval: always, without the system account
+  # assumeSync: false           # vouch for sync_interval: always; a new journal needs this or systemCredentials
   # domain: ""                  # of JetStream, behind a leaf node
   # inboxPrefix: ""             # if the user may not subscribe to _INBOX.>
   # identities: false           # serve the clients in the accounts of `journald nats permissions`

@@ -70,6 +70,9 @@ func (e *Effective) Settings() projector.Settings {
 	return s
 }
 
+// clusterReplicas is the default of nats.replicas with nats.cluster: the fewest that outlast the loss of a member.
+const clusterReplicas = 3
+
 // Load builds the configuration and validates it. Flags override environment
 // variables, which override the file, which overrides the defaults. If the
 // result is invalid, the error is a [Problems] that lists every mistake found.
@@ -91,6 +94,9 @@ func Load(s Sources) (*Effective, error) {
 	if e.NATS.URL != "" && !isEmbeddedSet {
 		e.NATS.Embedded = false
 	}
+	if e.NATS.Cluster.Name != "" && e.IsDefault("nats.replicas") {
+		e.NATS.Replicas = clusterReplicas
+	}
 	e.Observe.addConfigured(e.origins)
 	if err := e.expandHome(); err != nil {
 		return nil, err
@@ -105,6 +111,14 @@ func Load(s Sources) (*Effective, error) {
 		return nil, d.problems
 	}
 	return e, nil
+}
+
+// DataDirectory returns the value of data by the variables and flags alone, even if they are not valid without a file.
+func DataDirectory(s Sources) string {
+	c := Default()
+	newDecoder("").override(&c, s)
+	_ = c.expandHome() // Load reports it
+	return c.Data
 }
 
 // parse reads a file and returns the root of its only YAML document. It returns

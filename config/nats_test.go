@@ -42,3 +42,27 @@ func TestNATSPortsNeedProtection(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterHasThreeReplicasByDefault(t *testing.T) {
+	const cluster = "cluster: {name: c, listen: '127.0.0.1:6222', routes: ['nats://127.0.0.1:6223']}"
+	for text, want := range map[string]int{"": 1, cluster: 3, cluster + ", replicas: 1": 1} {
+		e, err := load(t, "nats: {"+text+"}")
+		require.NoError(t, err)
+		require.Equal(t, want, e.NATS.Replicas, text)
+	}
+}
+
+func TestIsOnLoopback(t *testing.T) {
+	for text, want := range map[string]bool{
+		"":                        true,
+		"listen: '[::1]:8086'":    true,
+		"listen: ':8086'":         false,
+		"nats: {listen: ':4222'}": false,
+		"nats: {maxBytes: 1GiB, url: 'nats://a:b@localhost:4222'}":            true,
+		"nats: {maxBytes: 1GiB, url: 'nats://127.0.0.1,nats://nats.example'}": false,
+	} {
+		e, err := load(t, "insecure: true\n"+text)
+		require.NoError(t, err)
+		require.Equal(t, want, e.IsOnLoopback(), text)
+	}
+}

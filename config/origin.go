@@ -85,8 +85,8 @@ func isReloadable(key string) bool {
 		strings.HasPrefix(key, "auth.limits")
 }
 
-// IsSet reports whether the user has set a key, even if to its default.
-func (e *Effective) IsSet(key string) bool { return e.origin(key).Kind != FromDefault }
+// IsDefault reports whether neither the file, a variable nor a flag sets a key.
+func (e *Effective) IsDefault(key string) bool { return e.origin(key).Kind == FromDefault }
 
 // origin returns the origin of a value. A policy value that a group inherits
 // has the origin of the same key under defaults.policy.

@@ -143,7 +143,7 @@ func (n *Node) openOIDC(c *config.OIDCAuth) (*jwtauth.OIDC, error) {
 		Issuer:      c.Issuer,
 		Audience:    c.Audience,
 		NameClaim:   c.NameClaim,
-		TrustsName:  n.effective.IsSet("auth.oidc.nameClaim"),
+		TrustsName:  !n.effective.IsDefault("auth.oidc.nameClaim"),
 		GroupsClaim: c.GroupsClaim,
 		Clients:     c.Clients,
 		Redirect:    c.Redirect,
