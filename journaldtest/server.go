@@ -82,6 +82,7 @@ func open(ctx context.Context, tb testing.TB, configuration string) (*node.Node,
 	if err != nil {
 		return nil, err
 	}
+	settings.NATS.AssumeSync = !settings.NATS.Embedded // a test's journal need not outlast a power failure
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(settings.Log.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)

@@ -91,6 +91,7 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 		if isPolicy {
 			duties = p.duties(r.Event.Group)
 		}
+		p.succession.note(r)
 		at := p.lastRecordReceivedAt
 		result := p.core.applyArrived(r, arrival{at: at, age: at.Sub(r.Time), isReplay: r.Sequence <= p.logEndAtStart})
 		if p.core.Active() {

@@ -72,6 +72,9 @@ type Liveness struct {
 	// LastActive is that of the instance's [journal.Takeover].
 	LastActive time.Time
 
+	// SucceededAt is the time at which this journal began to serve in place of another, or zero.
+	SucceededAt time.Time
+
 	// Breaks has the takeovers and stalls, also those of the instances before.
 	Breaks Breaks
 

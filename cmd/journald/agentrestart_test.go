@@ -49,7 +49,7 @@ func restartingJournald(t *testing.T) *restartable {
 func restartingNATS(t *testing.T) *restartable {
 	server := natsenv.NewProcesses(t, 1)
 	file := managedConfig(t)
-	more := fmt.Appendf(nil, "nats: {embedded: false, url: %q, maxBytes: 64MiB}\n", server.URL())
+	more := fmt.Appendf(nil, "nats: {embedded: false, url: %q, maxBytes: 64MiB, assumeSync: true}\n", server.URL())
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	text = bytes.Replace(text, []byte("duration: 3s"), []byte("duration: 10s"), 1) // the minimum with nats.url

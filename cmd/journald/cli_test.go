@@ -61,11 +61,18 @@ func serve(t *testing.T, args ...string) *testServer {
 // serveSealing is serve with another interval of checkpoints; 0 is the default.
 func serveSealing(t *testing.T, within time.Duration, args ...string) *testServer {
 	t.Helper()
+	return serveAs(t, t.TempDir(), within, append([]string{"--data", t.TempDir()}, args...)...) // a later --data overrides this one
+}
+
+// serveAs is serveSealing for a user with this home, and without a --data of its own.
+func serveAs(t *testing.T, home string, within time.Duration, args ...string) *testServer {
+	t.Helper()
 	ctx, stop := context.WithCancelCause(t.Context())
 	s := &testServer{t: t, stop: stop, hangups: make(chan os.Signal), ended: make(chan int, 1), log: &testenv.LogBuffer{}}
 	reader, writer := io.Pipe()
 	p := &cli.Process{In: strings.NewReader(""), Out: io.Discard, Err: writer, Hangups: s.hangups, SealInterval: within}
-	args = append([]string{"serve", "--listen", "127.0.0.1:0", "--data", t.TempDir()}, args...) // a later --data overrides this one
+	p.Environ = []string{"HOME=" + home}
+	args = append([]string{"serve", "--listen", "127.0.0.1:0"}, args...)
 	go func() {
 		s.ended <- execute(ctx, p, args)
 		_ = writer.Close()

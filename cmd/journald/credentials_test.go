@@ -240,7 +240,7 @@ func TestSessionHoldsOnAllInstances(t *testing.T) {
 	_, natsURL := natsenv.Server(t)
 	files := &accessTest{dir: dir}
 	config := files.write(t, "journald.yaml", fmt.Sprintf(`
-nats: {url: %q, maxBytes: 64MiB}
+nats: {url: %q, maxBytes: 64MiB, assumeSync: true}
 auth:
   oidc: {issuer: %q, audience: journald, redirect: "http://%s/auth/callback", clientSecretFile: %q}
   rules: [{role: observer, to: ["oidc-group:sre"]}]`, natsURL, provider.URL, address, files.write(t, "secret", "outdated")))

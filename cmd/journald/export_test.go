@@ -79,21 +79,24 @@ func TestExportSurvivesImport(t *testing.T) {
 
 	data := filepath.Join(dir, "data")
 	r = call(t.Context(), "", nil, "import", first, "--data", data)
+	require.Equal(t, cli.ExitNegative, r.code, r.err)
+	require.Regexp(t, "may lack the newest records.*`journald restore`.*--complete", r.err)
+	require.NoDirExists(t, data, "a restore needs an empty one")
+	r = call(t.Context(), "", nil, "import", first, "--complete", "--data", data)
 	require.Zero(t, r.code, r.err)
 	require.Contains(t, r.err, fmt.Sprintf("Imported: %d records, root ", last))
 	require.NotContains(t, r.err, "view")
-	require.Contains(t, r.err, "stop all candidates, or wait for their longest lease")
 
 	again := serve(t, "--data", data)
 	require.Equal(t, withoutSignature(t, text), withoutSignature(t, []byte(again.must("export", "--to", to))))
 	require.Contains(t, again.must("get", "leaders"), "web-1")
 	require.Equal(t, 2, strings.Count(again.must("get", "events", "demo/web", "--to", to, "-o", "jsonl"), "\n"))
 
-	r = call(t.Context(), "", nil, "import", first, "--data", data)
+	r = call(t.Context(), "", nil, "import", first, "--complete", "--data", data)
 	require.Equal(t, cli.ExitConflict, r.code, r.err)
 	require.Contains(t, r.err, "in use by another process")
 	again.end(cli.ErrTerminated)
-	r = call(t.Context(), "", nil, "import", first, "--data", data)
+	r = call(t.Context(), "", nil, "import", first, "--complete", "--data", data)
 	require.Equal(t, cli.ExitConflict, r.code, r.err)
 	require.Contains(t, r.err, "more than the")
 }

@@ -113,7 +113,7 @@ accounts {
 authorization {timeout: 60}
 `)
 	_, n.nats = natsenv.Server(t, func(o *natsd.Options) { require.NoError(t, o.ProcessConfigFile(file)) })
-	n.replace(t, "journald.yaml", "auth:", "nats: {identities: true, maxBytes: 64MiB}\nauth:")
+	n.replace(t, "journald.yaml", "auth:", "nats: {identities: true, maxBytes: 64MiB, assumeSync: true}\nauth:")
 	n.start(t, "--nats-url", strings.Replace(n.nats, "//", "//journald:123456@", 1))
 	return n
 }

@@ -39,7 +39,7 @@ func TestPasswordsAreNotPrinted(t *testing.T) {
 func TestStartPrintsNoPassword(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "journald.yaml")
-	require.NoError(t, os.WriteFile(file, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte("nats: {maxBytes: 64MiB, assumeSync: true}\n"), 0o600))
 	url := strings.Replace(natsenv.Cluster(t, 1).URL(), "://", "://bob:secret@", 1)
 	s := serve(t, "--config", file, "--nats-url", url)
 	require.Zero(t, s.end(cli.ErrTerminated))

@@ -45,7 +45,7 @@ func expose(t *testing.T) *exposedServer {
 	t.Helper()
 	nodes := natsenv.Cluster(t, 1)
 	config := filepath.Join(t.TempDir(), "journald.yaml")
-	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
+	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB, assumeSync: true}\n"), 0o600))
 	s := &exposedServer{nodes: nodes}
 	s.testServer = serveSealing(t, time.Millisecond, "--config", config, "--nats-url", nodes.URL(), "--data", t.TempDir(), "--instance", "j")
 	conn, err := natsenv.Connect(nodes.URL())

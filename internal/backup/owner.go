@@ -131,11 +131,12 @@ func (o *Owner) isSameJournal(ctx context.Context, m *segment.Mark) (bool, error
 		return true, nil
 	}
 	// An import, and the restore of a backup without a mark, have a new id.
-	first := o.Log.LastCut() + 1
+	isCut := o.Log.LastCut() > 0
+	first := max(o.Log.LastCut(), o.Log.Skipped()) + 1
 	if r, err := o.liveRecord(ctx, first); r == nil {
-		return first > 1 && o.identity().WasUpgraded(), err
+		return isCut && o.identity().WasUpgraded(), err
 	}
-	return o.agrees(ctx, first, first > 1 && o.identity().WasUpgraded())
+	return o.agrees(ctx, first, isCut && o.identity().WasUpgraded())
 }
 
 // agrees compares a record of the archive with the live one. If it was cut, or is

@@ -63,14 +63,6 @@ type Restore struct {
 	origin journal.Origin // of the backup
 }
 
-// A restored journal continues at the number of ticks since a fixed time. That is
-// above every earlier sequence, also of another restore of the same backup, unless
-// a journal has averaged more than one record in a tick.
-const (
-	tick       = 10 * time.Microsecond
-	ticksSince = 1767225600 // 2026-01-01T00:00:00Z
-)
-
 // lostRecords is more than a journal stores between its last backup and its loss.
 const lostRecords = 1 << 32
 
@@ -80,13 +72,12 @@ const lostRecords = 1 << 32
 // If the backup is beyond the ticks, this clock or that of an earlier restore is
 // wrong. The ticks then count from the backup's end.
 func jumpAt(now time.Time, last uint64, lastAt time.Time) (sequence uint64, at time.Time) {
-	ticksAfter := func(origin time.Time) uint64 { return uint64(max(now.Sub(origin), 0) / tick) }
-	ticks := ticksAfter(time.Unix(ticksSince, 0))
+	ticks := journal.TicksAt(now)
 	if ticks <= last {
-		ticks = last + lostRecords + ticksAfter(lastAt)
+		ticks = last + lostRecords + uint64(max(now.Sub(lastAt), 0)/journal.SequenceTick)
 	}
 	rest := journal.RestoreAlignment - ticks%journal.RestoreAlignment
-	return ticks + rest + 1, now.Add(time.Duration(rest) * tick)
+	return ticks + rest + 1, now.Add(time.Duration(rest) * journal.SequenceTick)
 }
 
 // maxSequence is the limit up to which the journal's files are checked, in the year 2115.
@@ -95,8 +86,7 @@ const maxSequence = 1 << 48
 // Prepare refuses an archive whose owner is alive, and returns the identity of the
 // restored journal. It needs no log, so a refused restore has touched nothing.
 func (r *Restore) Prepare(ctx context.Context) (_ identity.Journal, err error) {
-	if now := time.Now(); now.Before(time.Unix(ticksSince, 0).Add(journal.MinRestored*tick)) ||
-		now.After(time.Unix(ticksSince, 0).Add(maxSequence*tick)) {
+	if now := time.Now(); journal.TicksAt(now) < journal.MinRestored || journal.TicksAt(now) > maxSequence {
 		return "", fmt.Errorf("the new epochs come from this machine's clock, which shows %s: set the clock", now.UTC().Format(time.RFC3339))
 	}
 	if !r.IsDrill {
@@ -184,7 +174,7 @@ func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.
 	if err != nil {
 		return 0, err
 	}
-	if !sleep.For(ctx, time.Until(at)+time.Duration(len(records))*tick) {
+	if !sleep.For(ctx, time.Until(at)+time.Duration(len(records))*journal.SequenceTick) {
 		return 0, context.Cause(ctx)
 	}
 	if err := w.Add(ctx, records); err != nil {

@@ -18,7 +18,7 @@ func TestRestoreAfterOneWithAWrongClock(t *testing.T) {
 	first, at := jumpAt(now.Add(time.Hour), wrong, now)
 	second, _ := jumpAt(now.Add(2*time.Hour), wrong, now)
 	require.Greater(t, first, wrong+lostRecords)
-	require.InDelta(t, uint64(time.Hour/tick), second-first, journal.RestoreAlignment)
+	require.InDelta(t, uint64(time.Hour/journal.SequenceTick), second-first, journal.RestoreAlignment)
 	require.WithinDuration(t, now.Add(time.Hour), at, time.Second, "the command does not wait for a year")
 	require.EqualValues(t, 1, first%journal.RestoreAlignment)
 }

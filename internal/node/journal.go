@@ -15,13 +15,14 @@ import (
 )
 
 // OpenForImport opens the journal that a node with these settings would use, and
-// no other part. Unlike a node, it accepts a journal with an unfinished import.
-func OpenForImport(ctx context.Context, settings *config.Effective, logger *slog.Logger) (*stream.Log, error) {
+// no other part. Unlike a node, it accepts a journal with an unfinished import. A new
+// stream begins after the skipped sequences.
+func OpenForImport(ctx context.Context, settings *config.Effective, skipped uint64, logger *slog.Logger) (*stream.Log, error) {
 	options, err := newNode(&Config{Settings: settings, Logger: logger}).streamOptions()
 	if err != nil {
 		return nil, err
 	}
-	options.Importing = true
+	options.Importing, options.Succeeds, options.Skipped = true, true, skipped
 	return openJournal(ctx, options)
 }
 
@@ -90,7 +91,7 @@ func (n *Node) streamOptions() (stream.Options, error) {
 	}
 	if !c.Embedded {
 		o.URL = c.URL
-		o.DataDir = n.effective.Data
+		o.DataDir, o.RequireSync = n.effective.Data, true
 		o.Credentials = c.Credentials
 		o.SystemCredentials = c.SystemCredentials
 		o.AssumeSync, o.Domain, o.InboxPrefix = c.AssumeSync, c.Domain, c.InboxPrefix

@@ -26,6 +26,36 @@ type seals struct {
 	checker    *ledger.Checker
 }
 
+// beforeStream has the hashes of all sequences before the stream's first: blank ones for those that the
+// journal has skipped at its beginning, and the archive's for records that were cut. Without a cut it needs no archive.
+type beforeStream struct{ archived }
+
+func (b beforeStream) AskLastCut(ctx context.Context) (cut uint64, err error) {
+	if b.Archive != nil {
+		cut, err = b.archived.AskLastCut(ctx)
+	}
+	return max(cut, b.log.Skipped()), err
+}
+
+func (b beforeStream) Tile(ctx context.Context, level int, index uint64) ([]byte, error) {
+	switch {
+	case index < b.log.Skipped()>>((level+1)*seal.TileHeight):
+		return seal.BlankTile(level), nil
+	case b.Archive == nil:
+		return nil, ledger.ErrNone
+	}
+	return b.Archive.Tile(ctx, level, index)
+}
+
+func (b beforeStream) TreeAt(ctx context.Context, size uint64) (*seal.Tree, error) {
+	if size > b.log.Skipped() {
+		return b.Archive.TreeAt(ctx, size)
+	}
+	tree := seal.NewTree(nil)
+	tree.SkipTo(size)
+	return tree, nil
+}
+
 // openSeals initializes n.seals, and returns the number of records that the
 // newest checkpoint covers. That is 0 if there is no readable checkpoint.
 func (n *Node) openSeals(ctx context.Context, replicas int) (sealed uint64, err error) {
@@ -34,8 +64,8 @@ func (n *Node) openSeals(ctx context.Context, replicas int) (sealed uint64, err 
 	}
 
 	n.seals.store = ledger.New(n.Log.JetStream(), replicas)
-	if n.segments != nil {
-		n.seals.store.UseArchive(archived{n.segments, n.Log})
+	if n.segments != nil || n.Log.Skipped() > 0 {
+		n.seals.store.UseArchive(beforeStream{archived{n.segments, n.Log}})
 	}
 	n.seals.checker, err = ledger.NewChecker(ledger.CheckerOptions{
 		Store:  n.seals.store,

@@ -92,7 +92,7 @@ func (l *Log) follow(ctx context.Context, from uint64, f *follower) error {
 		return fnErr
 	}
 
-	for f.nextSequence = max(from, 1); ; {
+	for f.nextSequence = max(from, l.skipped+1); ; {
 		for l.isCut(f.nextSequence) {
 			cut := l.LastCut()
 			if err := l.readArchive(ctx, f.nextSequence, cut, nil, fn); err != nil {
@@ -153,7 +153,7 @@ func (l *Log) selectWithArchive(ctx context.Context, s Selection, fn func(*journ
 		return err
 	}
 	cut := l.LastCut()
-	if s.From = max(s.From, 1); !s.Since.IsZero() {
+	if s.From = max(s.From, l.skipped+1); !s.Since.IsZero() {
 		s.From = cut + 1
 		if info.Messages == 0 || !s.Since.After(info.firstTime) {
 			if s.From, err = l.archive().SequenceAt(ctx, s.Since, cut); err != nil {

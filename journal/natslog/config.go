@@ -88,6 +88,9 @@ func (l *Log) openStream(ctx context.Context) error {
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			l.stream, err = l.createStream(ctx, want, checkRoom)
 		}
+		if err == nil {
+			err = l.finishBeginning(ctx)
+		}
 		if err != nil {
 			return err
 		}
@@ -124,6 +127,9 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, c
 			return nil, fmt.Errorf("%w: %w", ErrMissing, err)
 		}
 	}
+	if l.opts.cannotKnowSync() {
+		return nil, errUnknownSync
+	}
 	if l.opts.BeforeCreate != nil {
 		if err := l.opts.BeforeCreate(ctx, l.js); err != nil {
 			return nil, err
@@ -139,13 +145,15 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, c
 		config = identity.With(config, natsapi.GatewayMetadata, natsapi.ForAllClients)
 	}
 	config.MaxBytes = l.wantedSize(ctx, 0)
-	return l.createWithIdentity(ctx, config)
+	return l.createWithIdentity(ctx, l.opts.withBeginning(config))
 }
 
 // findStream checks the existing stream. It does not create one.
 func (l *Log) findStream(ctx context.Context) error {
 	err := l.retry(ctx, "open the stream", func(ctx context.Context) (err error) {
-		l.stream, err = l.js.Stream(ctx, Name)
+		if l.stream, err = l.js.Stream(ctx, Name); err == nil && isBeginning(l.stream.CachedInfo()) {
+			return errLeaderless // a journald is about to open it
+		}
 		return err
 	})
 	if errors.Is(err, jetstream.ErrStreamNotFound) {

@@ -23,7 +23,7 @@ import (
 // failure can lose acknowledged events. The journal needs sync_interval set to
 // always on every server that stores its stream. Open fails if a server is
 // known to lack that setting. If it can't find out, it continues, and Verified
-// is false unless [Options.AssumeSync] is set.
+// is false unless [Options.AssumeSync] is set. See also [Options.RequireSync].
 type Durability struct {
 	Verified bool
 	Detail   string // the reason for this result
@@ -103,6 +103,28 @@ func (l *Log) openSyncCheck(ctx context.Context) error {
 	repeating.Go(func() { l.repeatSyncCheck(ctx) })
 	l.onClose(func(context.Context) error { stop(); repeating.Wait(); return nil })
 	return c.lastFault()
+}
+
+// errUnknownSync refuses a new journal. An existing one starts, since a refusal would be an outage.
+var errUnknownSync = errors.New("no journal is created on NATS servers that may acknowledge a write before it is on disk, " +
+	"as they do by default: give all of them jetstream.sync_interval: always, and then set nats.assumeSync: true, " +
+	"or nats.systemCredentials, with which journald checks them")
+
+// cannotKnowSync reports whether a new journal would be refused whatever the servers do.
+func (o *Options) cannotKnowSync() bool {
+	return o.RequireSync && o.Server == nil && o.SystemCredentials == "" && !o.AssumeSync
+}
+
+// checkNewJournalSyncs comes after the stream's creation, because only then are its servers known.
+func (l *Log) checkNewJournalSyncs() error {
+	d := l.Durability()
+	switch {
+	case !l.opts.RequireSync || d.Verified || !isUnused(l.stream.CachedInfo()):
+		return nil
+	case l.opts.SystemCredentials == "":
+		return errUnknownSync
+	}
+	return fmt.Errorf("%w; %s", errUnknownSync, d.Detail)
 }
 
 func (l *Log) repeatSyncCheck(ctx context.Context) {

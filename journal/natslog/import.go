@@ -104,7 +104,7 @@ func (l *Log) importAll(
 
 	im := &importer{log: l, ctx: ctx, nextSequence: info.Last + 1, maxBatchRecords: maxBatch}
 	err = im.storeAll(records, progress)
-	if errors.Is(err, journal.ErrOccupied) && im.nextSequence == 1 {
+	if errors.Is(err, journal.ErrOccupied) && im.nextSequence == l.skipped+1 {
 		// Another program has written to the journal, so nothing was
 		// imported. Without this reset the journal would count as an
 		// unfinished import, and open only with [Options.Importing].
@@ -152,9 +152,15 @@ func (l *Log) checkRecords(
 	nextStored, stop := iter.Pull2(l.storedRecords(ctx, lastStored))
 	defer stop()
 
+	next := max(l.LastCut(), l.skipped) + 1
 	err = records.Each(ctx, l.LastCut()+1, func(batch []journal.Record) error {
 		for i := range batch {
 			r := &batch[i]
+			if r.Sequence != next {
+				return fmt.Errorf("%w: its stream has room for record %d, and not for %d; import into an empty data directory, "+
+					"or on NATS servers without the stream %s", journal.ErrOccupied, next, r.Sequence, Name)
+			}
+			next++
 			if r.Sequence > lastStored {
 				if err := l.checkStorable(r); err != nil {
 					return err
@@ -240,7 +246,7 @@ func storedSize(r *journal.Record) uint64 {
 // the stream's metadata. This happens before the first record is stored. 0
 // removes the entry.
 func (l *Log) setLastImportedSequence(ctx context.Context, last uint64) error {
-	if l.lastImportedSequence.Load() == last {
+	if l.lastImportedSequence.Load() == last && (!l.opts.Succeeds || l.firstOwn == last+1) {
 		return nil
 	}
 	return l.retry(ctx, "note in the stream what is imported", func(ctx context.Context) error {
@@ -257,11 +263,14 @@ func (l *Log) setLastImportedSequence(ctx context.Context, last uint64) error {
 		config.Metadata[ImportedMetadata] = strconv.FormatUint(last, 10)
 		if last == 0 {
 			delete(config.Metadata, ImportedMetadata)
+			delete(config.Metadata, firstOwnMetadata)
+		} else if l.opts.Succeeds {
+			config = withSequence(config, firstOwnMetadata, last+1)
 		}
 
 		s, err := l.js.UpdateStream(ctx, config)
 		if err == nil {
-			l.stream = s
+			l.stream, l.firstOwn = s, sequenceIn(&config, firstOwnMetadata)
 			l.lastImportedSequence.Store(last)
 		}
 		return err

@@ -26,10 +26,11 @@ func (l *Log) Inspect(info *jetstream.StreamInfo) error {
 		faults = append(faults, &unmetRequirementsError{unmet: unmet})
 	}
 
-	expected := info.State.LastSeq
+	before := l.skipped
 	if HasRetention(info) {
-		expected -= min(max(info.State.FirstSeq, 1)-1, expected)
+		before = max(info.State.FirstSeq, 1) - 1
 	}
+	expected := info.State.LastSeq - min(before, info.State.LastSeq)
 	if have := info.State.Msgs; have < expected {
 		faults = append(faults, fmt.Errorf("stream %s has lost %d of its %d records; %s", Name, expected-have, expected, natsconn.LossRemedy))
 	}

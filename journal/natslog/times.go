@@ -82,8 +82,8 @@ func (l *Log) loadLastImportedSequence() error {
 	if l.IsRestoring() {
 		return errors.New("a restore has not ended; run `journald restore` again")
 	}
-	stored := fmt.Sprintf("%d of %d records", info.State.LastSeq, imported)
-	if info.State.LastSeq == 0 && imported == 1 {
+	stored := fmt.Sprintf("%d of %d records", info.State.LastSeq-l.skipped, imported-l.skipped)
+	if info.State.LastSeq == l.skipped && imported == l.skipped+1 {
 		stored = "no record" // their number may not be known yet
 	}
 	return fmt.Errorf("an import has stored %s; finish it first: the same `journald import` command goes on where it stopped", stored)

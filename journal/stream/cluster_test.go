@@ -113,6 +113,40 @@ func TestSingleServerGrowsIntoACluster(t *testing.T) {
 	require.Equal(t, want, all(t, open(t, embedded(filepath.Join(dir, "single")))))
 }
 
+func TestSuccessorGrowsIntoACluster(t *testing.T) {
+	t.Parallel()
+	members := three(t)
+	for i := range members {
+		members[i].Succeeds = true
+	}
+	alone := embedded(members[0].Embedded.Dir)
+	alone.Succeeds = true
+	single := open(t, alone)
+	_, err := single.Append(bounded(t, time.Minute), confirms("a", 3)...)
+	require.NoError(t, err)
+	want := all(t, single)
+	closeLog(t, single)
+
+	grown := openAll(t, members...)[1]
+	require.Equal(t, want, all(t, grown))
+	require.Zero(t, grown.FirstOwn(), "it is the same journal, which must not wait")
+}
+
+func TestMembersBeginOneSuccessor(t *testing.T) {
+	t.Parallel()
+	members := three(t)
+	for i := range members {
+		members[i].Succeeds = true
+	}
+	logs := openAll(t, members...)
+	for _, l := range logs {
+		records := all(t, l)
+		require.Len(t, records, 1)
+		require.True(t, records[0].Follows(0))
+		require.Equal(t, logs[0].Skipped()+1, records[0].Sequence)
+	}
+}
+
 func TestMemberRefusesAnotherRole(t *testing.T) {
 	t.Parallel()
 	members := three(t)

@@ -22,6 +22,7 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/nats/natsserver"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 )
 
@@ -36,6 +37,7 @@ type Options struct {
 	SystemCredentials string      // for URL: such a file of the system account
 	TLS               *tls.Config // for URL
 	AssumeSync        bool        // for URL
+	RequireSync       bool        // for URL
 	Domain            string      // for URL
 	InboxPrefix       string      // for URL
 
@@ -53,6 +55,8 @@ type Options struct {
 	Archive      natslog.Archive
 	Retention    bool
 	Restoring    bool
+	Succeeds     bool
+	Skipped      uint64
 	Identity     string
 
 	Instance string // name of this process; default: journald
@@ -112,6 +116,7 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		SystemCredentials: opts.SystemCredentials,
 		TLS:               opts.TLS,
 		AssumeSync:        opts.AssumeSync,
+		RequireSync:       opts.RequireSync,
 		Domain:            opts.Domain,
 		InboxPrefix:       opts.InboxPrefix,
 		Existing:          opts.Existing,
@@ -121,6 +126,8 @@ func Open(ctx context.Context, opts Options) (*Log, error) {
 		Archive:           opts.Archive,
 		Retention:         opts.Retention,
 		Restoring:         opts.Restoring,
+		Succeeds:          opts.Succeeds,
+		Skipped:           opts.Skipped,
 		Identity:          opts.Identity,
 		Replicas:          opts.Replicas,
 		MaxBytes:          opts.MaxBytes,
@@ -216,14 +223,41 @@ func openExternal(ctx context.Context, opts natslog.Options, dataDir string) (*L
 		return nil, err
 	}
 	logger, id := cmp.Or(opts.Logger, slog.New(slog.DiscardHandler)), identity.Journal(log.Identity())
-	if known := dir.Identity(); known != "" && known != id {
-		logger.WarnContext(ctx, "nats.url has another journal than at the last start", "was", known.Describe(), "is", id.Describe())
+	if !opts.Importing {
+		if err := checkContinues(ctx, log, dir.Identity(), dataDir); err != nil {
+			return nil, errors.Join(fmt.Errorf("open the journal: %w", err), log.Close(context.WithoutCancel(ctx)))
+		}
 	}
 	// With external servers a writable directory is not required.
 	if err := dir.NoteJournal(id); err != nil {
 		logger.WarnContext(ctx, "a loss of the journal would not be noticed at the next start", "error", err)
 	}
 	return log, nil
+}
+
+// checkContinues refuses a journal that is neither the known one, nor was restored or imported from it.
+func checkContinues(ctx context.Context, log *Log, known identity.Journal, dataDir string) error {
+	id := identity.Journal(log.Identity())
+	continues := known == "" || (id.ID() == known.ID() && id.Generation() >= known.Generation())
+	if !continues && id.ID() != known.ID() {
+		// An import has a new id, as has the restore of an old export. But their takeovers name the journals that wrote them.
+		takeovers := natslog.Selection{Subjects: []string{journal.Subject("_", "", "takeover")}}
+		err := log.Select(ctx, takeovers, func(r *journal.Record) bool {
+			if t, ok := r.Event.Data.(*journal.Takeover); ok && t.Origin != nil {
+				continues = identity.Parse(t.Origin.Journal).ID() == known.ID()
+			}
+			return !continues
+		})
+		if err != nil {
+			return fmt.Errorf("find out whether %s continues %s: %w", id.Describe(), known.Describe(), err)
+		}
+	}
+	if continues {
+		return nil
+	}
+	return fmt.Errorf("%w: %s belongs to %s, and the servers of nats.url have %s, whose leaders and epochs are others. "+
+		"Check nats.url and its account, or take another directory to serve that journal",
+		ErrWrongDataDir, dataDir, known.Describe(), id.Describe())
 }
 
 // openThen opens the log and calls opened. If that fails, it closes the log.

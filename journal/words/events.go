@@ -72,7 +72,7 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Cut:
 		return d.Instance + " closed the stream to begin retention"
 	case *journal.Restore:
-		return fmt.Sprintf("the journal was restored from a backup that ends with record %d", d.After)
+		return restore(d)
 	case *journal.Refusal:
 		return "an order to " + d.Order + " was refused" + Because(d.Reason)
 	}
@@ -238,6 +238,13 @@ func list(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}
 	return strings.Join(names, ", ")
+}
+
+func restore(d *journal.Restore) string {
+	if d.After == 0 {
+		return "the journal began at the clock's sequence, above the epochs of any earlier one"
+	}
+	return fmt.Sprintf("the journal was restored from a backup that ends with record %d", d.After)
 }
 
 // FirstRecords names the records up to a sequence. It counts them unless a restore has skipped sequences.

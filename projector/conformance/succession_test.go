@@ -148,7 +148,7 @@ func TestUpgradeInKubernetes(t *testing.T) {
 func upgrade(t *testing.T, b backend) {
 	s, release := newSuccession(t, b), journald.LastRelease(t)
 	_, url := natsenv.Server(t)
-	file := s.file(keys{"nats": keys{"url": url, "maxBytes": "64MiB"}})
+	file := s.file(keys{"nats": keys{"url": url, "maxBytes": "64MiB", "assumeSync": true}})
 	start := func(p *journald.Program, name string) *journald.Process {
 		return p.Start(t, "--config", file, "--instance", name, "--data", t.TempDir())
 	}

@@ -86,7 +86,7 @@ func (c *claimChecker) addBatch(batch []journal.Record) error {
 		if ok && r.Err == nil && !c.ignoreCheckpointRecords {
 			c.addCheckpoint(r, checkpoint)
 		}
-		if d, ok := r.Event.Data.(*journal.Restore); ok && r.Err == nil && !c.ignoreCheckpointRecords {
+		if d, ok := r.Event.Data.(*journal.Restore); ok && r.Err == nil && d.After > 0 && !c.ignoreCheckpointRecords {
 			c.addCheckpoint(r, &journal.Checkpoint{Sequence: d.After, TreeSize: d.After, RootHash: d.RootHash})
 		}
 	}

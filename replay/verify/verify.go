@@ -293,9 +293,9 @@ func (v *verifier) checkRecord(r *journal.Record) {
 // checkSequenceAndSubject checks the sequence and the subject of a record.
 func (v *verifier) checkSequenceAndSubject(r *journal.Record) {
 	switch {
-	case v.summary.Records == 0 && r.Sequence != 1:
+	case v.summary.Records == 0 && !r.Follows(0):
 		v.reportf(Sequence, "the journal begins with this record, so that what came before it is missing")
-	case r.Sequence > v.nextSequence && !r.Follows(v.nextSequence-1):
+	case v.summary.Records > 0 && r.Sequence > v.nextSequence && !r.Follows(v.nextSequence-1):
 		v.reportf(Sequence, "%s missing before this record",
 			missingRecordsText(v.nextSequence, r.Sequence-1))
 	case r.Sequence < v.nextSequence:

@@ -26,7 +26,7 @@ func (c *cluster) spawn(h *host, log string, mayExit bool, command ...string) *p
 	p := &process{exited: make(chan struct{})}
 	p.mayExit.Store(mayExit)
 	p.cmd = exec.Command("nsenter", append([]string{"--net=/run/netns/" + h.name}, command...)...)
-	p.cmd.Env = []string{"TZ=UTC"}
+	p.cmd.Env = []string{"TZ=UTC", "HOME=" + c.t.TempDir()}
 	p.cmd.Stdout = c.openLog(log)
 	p.cmd.Stderr = p.cmd.Stdout
 	require.NoError(c.t, p.cmd.Start())

@@ -45,7 +45,7 @@ func TestKillsAndFreezesOnACluster(t *testing.T) {
 		members: map[string]*process{},
 	}
 	file := configure(t, clusterLease,
-		fmt.Sprintf("nats: {embedded: false, url: %q, replicas: 3, maxBytes: 64MiB}\n",
+		fmt.Sprintf("nats: {embedded: false, url: %q, replicas: 3, maxBytes: 64MiB, assumeSync: true}\n",
 			c.nodes.URL()))
 	data := t.TempDir() // with the key that both instances sign with
 	for i := range 2 {

@@ -45,7 +45,7 @@ func TestCandidateOutlivesARestore(t *testing.T) {
 				instance.Terminate(stepTimeout)
 				require.NotContains(t, r.log.String(), "the journal was restored from")
 
-				r.must("import", r.path("backup.jsonl"), "--config", r.config, "--data", r.path("second"))
+				r.must("import", r.path("backup.jsonl"), "--complete", "--config", r.config, "--data", r.path("second"))
 				if growth > 0 {
 					hidden := bin.Start(t, "--config", r.config, "--data", r.path("second"))
 					r.addRecords(hidden.URL(), growth)

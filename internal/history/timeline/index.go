@@ -173,7 +173,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	defer x.mu.Unlock()
 
 	x.end = pointAt(r.Sequence, x.view.Time())
-	if r.Sequence == 1 {
+	if r.Follows(0) {
 		x.journalBegan = x.end.time()
 	}
 	if result.ClockStep != nil {

@@ -47,6 +47,7 @@ func (m *Member) grow(ctx context.Context) (err error) {
 	}
 	opts.Server, opts.Importing, opts.Known = running{m.Server}, true, last > 0
 	opts.Restoring, opts.Identity = single.HasRetention(), single.Identity()
+	opts.Succeeds, opts.Skipped = false, single.Skipped()
 	log, err := natslog.Open(ctx, opts)
 	if err != nil {
 		return err
@@ -101,7 +102,7 @@ func (m *Member) copyJournal(ctx context.Context, single, log *natslog.Log, last
 		}
 	}
 
-	if stored == 0 {
+	if stored <= single.Skipped() {
 		if err := m.dir.BeginCopy(); err != nil {
 			return err
 		}

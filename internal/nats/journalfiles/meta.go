@@ -23,6 +23,7 @@ type streamInfo struct {
 	identity   identity.Journal
 	replicated bool
 	mayBeCut   bool   // see [natslog.HasRetention]
+	skipped    uint64 // see [natslog.Log.Skipped]
 	imported   uint64 // see [natslog.Log.Imported]
 	last       uint64 // newest sequence according to the index, or 0 if unknown
 	index      streamIndex
@@ -49,6 +50,7 @@ func readStreamInfo(dir string) (info streamInfo) {
 	info.identity = identity.Parse(config.Metadata[identity.Metadata])
 	info.replicated = config.Replicas > 1
 	info.mayBeCut = config.Metadata[natslog.RetentionMetadata] != ""
+	info.skipped, _ = strconv.ParseUint(config.Metadata[natslog.SkippedMetadata], 10, 64)
 	info.imported, _ = strconv.ParseUint(config.Metadata[natslog.ImportedMetadata], 10, 64)
 
 	if state, err := os.ReadFile(filepath.Join(dir, "msgs", "index.db")); err == nil {

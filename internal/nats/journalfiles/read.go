@@ -21,6 +21,12 @@ const damagedKind = "damaged"
 // LastCut returns the newest record that retention has removed from the files, or 0.
 func (f *Files) LastCut() uint64 { return f.cut }
 
+// firstStored returns the sequence with which the files should begin.
+func (f *Files) firstStored() uint64 { return max(f.cut, f.streamInfo.skipped) + 1 }
+
+// IsPlaceholder reports whether a record stands for one that [Files.Each] could not read.
+func IsPlaceholder(r *journal.Record) bool { return r.Subject == journal.Subject("", "", damagedKind) }
+
 // Each calls fn with batches of records, in order, starting at the sequence
 // from.
 //
@@ -32,7 +38,7 @@ func (f *Files) Each(ctx context.Context, from uint64, fn func([]journal.Record)
 	if max(from, 1) <= f.cut {
 		return fmt.Errorf("the records up to %d are only in the archive", f.cut)
 	}
-	r := &reader{files: f, nextSequence: f.cut + 1, gaps: f.gaps}
+	r := &reader{files: f, nextSequence: f.firstStored(), gaps: f.gaps}
 	for _, b := range f.blocks {
 		err := b.read(ctx, r.add, func(fault blockfile.Fault) {
 			if fault.Corrected != nil {
@@ -101,6 +107,10 @@ func (r *reader) fillUpTo(sequence uint64, at time.Time) {
 			cause = r.gaps[0].Cause
 		}
 
+		if r.nextSequence > 1 && r.nextSequence == r.files.streamInfo.skipped+1 {
+			r.batch = append(r.batch, beginning(r.nextSequence, at))
+			continue
+		}
 		raw, err := json.Marshal(map[string]string{damagedKind: cause})
 		if err != nil {
 			panic(err) // a map of strings always encodes
@@ -108,6 +118,16 @@ func (r *reader) fillUpTo(sequence uint64, at time.Time) {
 		subject := journal.Subject("", "", damagedKind)
 		r.batch = append(r.batch, journal.NewRecord(r.nextSequence, at, subject, raw))
 	}
+}
+
+// beginning replaces the first record after skipped sequences, since no other kind may follow them.
+func beginning(sequence uint64, at time.Time) journal.Record {
+	e := journal.Event{ID: damagedKind, Source: journal.RoleProjector.Source(damagedKind), Group: "_", Time: at.UTC(), Data: &journal.Restore{}}
+	raw, err := e.Encode()
+	if err != nil {
+		panic(err) // the event is constant, apart from its time
+	}
+	return journal.NewRecord(sequence, at, e.Subject(), raw)
 }
 
 // flush empties the batch, and calls fn with its records at or after from.

@@ -8,12 +8,13 @@ import (
 	"slices"
 
 	"github.com/leadership-journal/journald/internal/nats/blockfile"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // scanner holds the state of a search for gaps: ranges of sequences without a
 // readable record.
 //
-// A journal numbers its records from 1 and skips none. Damaged bytes don't tell
+// A journal numbers its records from its first one on, and skips none. Damaged bytes don't tell
 // which records they held, so the extent of a gap is known only at the next
 // intact record:
 //
@@ -29,7 +30,7 @@ type scanner struct {
 
 // scan reads all blocks once, and finds the gaps.
 func (f *Files) scan(ctx context.Context) error {
-	s := scanner{nextSequence: 1}
+	s := scanner{nextSequence: f.streamInfo.skipped + 1}
 	for i, b := range f.blocks {
 		isLastBlock := i == len(f.blocks)-1
 		err := b.read(ctx,
@@ -53,7 +54,7 @@ func (f *Files) scan(ctx context.Context) error {
 
 	// Which records were cut is only known once the server runs. A reader then looks
 	// for all before the stream's first one in the archive.
-	for f.streamInfo.mayBeCut && len(f.gaps) > 0 && f.gaps[0].First == f.cut+1 {
+	for f.streamInfo.mayBeCut && len(f.gaps) > 0 && f.gaps[0].First == f.firstStored() {
 		f.cut, f.gaps = f.gaps[0].Last, f.gaps[1:]
 	}
 	return nil
@@ -61,6 +62,8 @@ func (f *Files) scan(ctx context.Context) error {
 
 func (f *Files) scanEntry(s *scanner, e *blockfile.Entry) {
 	switch {
+	case e.Sequence <= f.streamInfo.skipped:
+		// The server marks the end of the skipped sequences by a tombstone.
 	case e.Kind == blockfile.Tombstone:
 		s.deleted = append(s.deleted, e.Sequence)
 	case e.Sequence < s.nextSequence:
@@ -69,10 +72,15 @@ func (f *Files) scanEntry(s *scanner, e *blockfile.Entry) {
 		s.pending.Cause = cmp.Or(s.pending.Cause, "deleted")
 		s.deleted = append(s.deleted, e.Sequence)
 	default:
+		if s.nextSequence == 1 && !f.streamInfo.mayBeCut && isBeginning(f.record(e)) {
+			f.streamInfo.skipped, s.nextSequence, s.deleted = e.Sequence-1, e.Sequence, nil // the metadata is lost
+		}
 		f.closeGap(s, e.Sequence)
 		s.nextSequence = e.Sequence + 1
 	}
 }
+
+func isBeginning(r journal.Record) bool { return r.Sequence > 1 && r.Follows(0) }
 
 // scanFault handles a damaged part of the block b. It is either a write that a
 // crash interrupted, an entry that could be corrected, or a loss.

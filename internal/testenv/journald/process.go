@@ -45,8 +45,8 @@ type Process struct {
 }
 
 // Launch starts `journald serve` with these arguments and does not wait for it
-// to listen. Its environment has only HOME and TZ. The end of the test kills
-// it.
+// to listen. Its environment has only TZ and an empty HOME, so no note of an earlier
+// start on its port makes it wait. The end of the test kills it.
 func (p *Program) Launch(tb testing.TB, args ...string) *Process {
 	tb.Helper()
 	return p.launch(tb, append([]string{"serve", "--listen", "127.0.0.1:0"}, args...))
@@ -68,7 +68,7 @@ func (p *Program) launch(tb testing.TB, args []string) *Process {
 	tb.Helper()
 	process := &Process{tb: tb, listening: make(chan struct{}), ended: make(chan struct{})}
 	process.cmd = exec.CommandContext(context.WithoutCancel(tb.Context()), p.path, args...)
-	process.cmd.Env = []string{"HOME=/nonexistent", "TZ=UTC"}
+	process.cmd.Env = []string{"HOME=" + tb.TempDir(), "TZ=UTC"}
 	testenv.Leash(process.cmd)
 
 	stderr, err := process.cmd.StderrPipe()

@@ -83,7 +83,7 @@ func BenchmarkTakeover(b *testing.B) {
 	takeOver := func(components int) (shown, backlog time.Duration) {
 		_, url := natsenv.Server(b, func(o *server.Options) { o.JetStreamMaxStore = 16 << 30 })
 		run := func(name string) *journald.Process {
-			return bin.Start(b, append(serveArgs(b, "nats: {maxBytes: 4GiB}"), "--nats-url", url, "--instance", name)...)
+			return bin.Start(b, append(serveArgs(b, "nats: {maxBytes: 4GiB, assumeSync: true}"), "--nats-url", url, "--instance", name)...)
 		}
 		acting := run("a")
 		lead(b, acting, components)

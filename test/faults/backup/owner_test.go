@@ -134,7 +134,11 @@ func TestCopyFromAnExportIsPassive(t *testing.T) {
 				other.more = withRetention + other.more
 			}
 			s.stop(syscall.SIGTERM, s.members...) // so only the copy's start can find it
-			other.run(command, s.path("backup.jsonl"), "--config", other.file())
+			args := []string{command, s.path("backup.jsonl"), "--config", other.file()}
+			if command == "import" {
+				args = append(args, "--complete")
+			}
+			other.run(args...)
 			s.start()
 			s.publish(1)
 			s.awaitOutput("2 compared, no difference", "diff")

@@ -102,7 +102,7 @@ func (s *site) log(m *member) string {
 func (s *site) config(m *member) string {
 	nats := fmt.Sprintf("listen: %q, maxStore: %s", m.nats, cmp.Or(m.store, "256MiB"))
 	if s.external != "" {
-		nats = fmt.Sprintf("embedded: false, url: %q, maxBytes: 16MiB", s.external)
+		nats = fmt.Sprintf("embedded: false, url: %q, maxBytes: 16MiB, assumeSync: true", s.external)
 	} else if len(s.members) > 1 {
 		nats += fmt.Sprintf(`, replicas: 3, cluster: {name: c, listen: %q, routes: ["nats://%s", "nats://%s", "nats://%s"]}`,
 			m.route, s.members[0].route, s.members[1].route, s.members[2].route)
@@ -121,7 +121,7 @@ func (s *site) spawn(m *member, env []string, program string, args ...string) {
 	log, err := os.OpenFile(s.path(m.name+".log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	require.NoError(s.t, err)
 	cmd, ended := exec.Command(program, args...), make(chan struct{})
-	cmd.Env, cmd.Stderr = env, log
+	cmd.Env, cmd.Stderr = append(env, "HOME="+s.t.TempDir()), log
 	testenv.Leash(cmd)
 	require.NoError(s.t, errors.Join(cmd.Start(), log.Close()))
 	m.cmd, m.ended = cmd, ended

@@ -27,7 +27,7 @@ const (
 	// from the end of the acting instance to the takeover, which is due after 2 s
 	maxTakeoverTime = 8 * time.Second
 	journalSize     = 256 << 20
-	natsSize        = "nats: {maxBytes: 256MiB}\n"
+	natsSize        = "nats: {maxBytes: 256MiB, assumeSync: true}\n"
 )
 
 // pair is two journalds with the same external NATS servers.

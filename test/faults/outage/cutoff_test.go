@@ -33,7 +33,7 @@ func TestCutOffInstanceNamesNoLeader(t *testing.T) {
 	_, nats := natsenv.Server(t)
 	proxy := testenv.NewTCPProxy(t, strings.TrimPrefix(nats, "nats://"))
 	config := filepath.Join(t.TempDir(), "journald.yaml")
-	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB}\n"), 0o600))
+	require.NoError(t, os.WriteFile(config, []byte("nats: {maxBytes: 64MiB, assumeSync: true}\n"), 0o600))
 	connected := program.Start(t, "--config", config, "--nats-url", nats, "--instance", "connected", "--data", t.TempDir())
 	cutOff := program.Start(t, "--config", config, "--nats-url", "nats://"+proxy.Addr(),
 		"--instance", "cut-off", "--data", t.TempDir())

@@ -187,7 +187,7 @@ func TestJournalIsRestored(t *testing.T) {
 		require.NoError(t, err, "%s", output)
 	}
 	run("export", "--server", j.URL(), "-f", backup)
-	run("import", backup, "--data", restored)
+	run("import", backup, "--complete", "--data", restored)
 
 	h := start(t, j.URL(), "jm-1", "components=rest", "heartbeat=100")
 	h.call("confirmed", "rest", "S2", "http://2")

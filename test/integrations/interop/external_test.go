@@ -128,7 +128,7 @@ func newElection(t *testing.T) *election {
 	e.args = []string{"--data", t.TempDir(),
 		"--zookeeper", strings.Join(zookeeper.Servers(t), ","), "--config", e.file("journald.yaml",
 			fmt.Sprintf(`
-nats: {maxBytes: 64MiB}
+nats: {maxBytes: 64MiB, assumeSync: true}
 groups:
 - name: %s
   policy: {health: {period: %s, failureThreshold: %d, staleAfter: 2s, holdDown: 500ms}}

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
+	"github.com/leadership-journal/journald/internal/nats/journalfiles"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
@@ -20,18 +21,12 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// outdatedExport is advice, because a file does not show whether its journal went on. The wait of a
-// restore would stop the leaders of a complete export too, which otherwise keep their terms.
-const outdatedExport = "If the old journal went on after the export, prefer `journald restore`. An import assigns the later\n" +
-	"epochs again, and may elect a leader beside one that the file does not know. So before you serve it,\n" +
-	"stop all candidates, or wait for their longest lease once the old journal and its heartbeats\n" +
-	"are gone."
-
 // newImport returns `journald import`, which restores an export into an empty
 // journal. It opens the journal's storage directly, so no server may be
 // running. An interrupted import continues when the same command is run again.
 func newImport(p *cli.Process) *cobra.Command {
 	var file string
+	var isComplete bool
 	foreign := &foreignImport{}
 	c := &cobra.Command{
 		Use:   "import FILE...",
@@ -40,9 +35,12 @@ func newImport(p *cli.Process) *cobra.Command {
 			"times. The journal is the one that `journald serve` uses with the same flags and\n" +
 			"configuration. No journald may serve it. In a cluster, import on one member while\n" +
 			"the others run `journald serve` on empty directories: they wait, and copy it.\n\n" +
-			"The file is read twice: it is checked completely before anything is stored. After an\n" +
-			"interruption the same command continues. No journald serves the journal before it is\n" +
-			"complete.\n\n" + oldHeartbeats + "\n\n" + outdatedExport + "\n\n" +
+			"The file is checked completely before anything is stored. After an interruption the\n" +
+			"same command continues. No journald serves the journal before it is complete, and it\n" +
+			"elects nobody during the first lease.\n\n" +
+			"An import would assign again the epochs of records that the file lacks. So it takes only\n" +
+			"an `export --data` whose end is intact, or a file with --complete. `journald restore`\n" +
+			"takes any other.\n\n" + oldHeartbeats + "\n\n" +
 			"--from makes a new journal from the log of another system:\n" +
 			"  k8s-audit         audit logs of Kubernetes API servers, AKS, EKS, or rows of\n" +
 			"                    Azure's table AKSAuditAdmin as JSON\n" +
@@ -50,8 +48,8 @@ func newImport(p *cli.Process) *cobra.Command {
 			"An audit log shows client-go's leader elections, and Flink's leaders. At level Metadata,\n" +
 			"as on EKS, it only shows which pod renewed a Lease. With -f the journal is written to a\n" +
 			"file, for `journald replay --file` and others.",
-		Example: "  journald import journal.jsonl\n" +
-			"  journald import journal.jsonl.gz --data /var/lib/leader-journald\n" +
+		Example: "  journald import saved.jsonl\n" +
+			"  journald import journal.jsonl.gz --complete --data /var/lib/leader-journald\n" +
 			"  journald import --from k8s-audit audit.log -f leaders.jsonl\n" +
 			"  curl -s http://pg-1:8008/history |\n" +
 			"      journald import --from patroni-history --group pg-main - -f leaders.jsonl",
@@ -83,11 +81,15 @@ func newImport(p *cli.Process) *cobra.Command {
 				return foreign.store(c.Context(), p, effective, args,
 					foreign.resumeCommand(resumeCommand))
 			}
-			return importFile(c.Context(), p, effective, args[0], resumeCommand)
+			if isComplete {
+				resumeCommand += " --complete"
+			}
+			return importFile(c.Context(), p, effective, args[0], resumeCommand, isComplete)
 		},
 	}
 
 	cli.AddConfigFlags(c, &file)
+	c.Flags().BoolVar(&isComplete, "complete", false, "vouch that the exported journal has stored no record after those in the file")
 	foreign.addFlags(c)
 	return c
 }
@@ -95,10 +97,10 @@ func newImport(p *cli.Process) *cobra.Command {
 // importFile stores the records of an exported file in the configured journal.
 // resumeCommand is shown to the user after an interruption.
 func importFile(
-	ctx context.Context, p *cli.Process, effective *config.Effective, file, resumeCommand string,
+	ctx context.Context, p *cli.Process, effective *config.Effective, file, resumeCommand string, isComplete bool,
 ) error {
 	if file == "-" {
-		return cli.UsageError(errors.New("import needs a file: it reads the file twice, " +
+		return cli.UsageError(errors.New("import needs a file: it reads the file several times, " +
 			"and standard input can be read only once"))
 	}
 
@@ -110,16 +112,19 @@ func importFile(
 	case manifest.Redacted:
 		return cli.NegativeAnswer(fmt.Errorf("%s was exported with --redact and can't be imported; "+
 			"export it without", file))
-	case manifest.Last > journal.MinRestored:
-		return cli.NegativeAnswer(fmt.Errorf("%s is of a restored journal, which skips sequences; use `journald restore`", file))
 	case manifest.Last == 0:
 		return cli.NegativeAnswer(fmt.Errorf("%s has no records", file))
 	}
 
-	fmt.Fprintln(p.Err, oldHeartbeats+"\n"+outdatedExport)
+	skipped, err := admitExport(ctx, source, file, isComplete)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(p.Err, oldHeartbeats)
 	reader := &hashedReader{Reader: source}
 	im := &importRun{
 		Process:       p,
+		skipped:       skipped,
 		last:          manifest.Last,
 		printWarning:  reader.printHashWarning,
 		resumeCommand: resumeCommand,
@@ -127,15 +132,49 @@ func importFile(
 	if err := im.store(ctx, effective, reader); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.Err, "Imported: %s, root %s.\n", cli.Plural(manifest.Last, "record"), source.End().Root)
+	fmt.Fprintf(p.Err, "Imported: %s, root %s.\n", cli.Plural(im.total(), "record"), source.End().Root)
 	return nil
+}
+
+// admitExport refuses a file after which an import would assign epochs again, before anything is
+// created. It returns the number of sequences that the journal has skipped at its beginning.
+func admitExport(ctx context.Context, source *export.Reader, file string, isComplete bool) (skipped uint64, _ error) {
+	var last uint64
+	var hasLostEnd bool
+	err := source.Each(ctx, 1, func(batch []journal.Record) error {
+		for i := range batch {
+			r := &batch[i]
+			if last == 0 {
+				skipped = r.Sequence - 1
+			} else if r.Sequence != last+1 {
+				return cli.NegativeAnswer(fmt.Errorf("%s is of a restored journal, which skips sequences; use `journald restore`", file))
+			}
+			last, hasLostEnd = r.Sequence, journalfiles.IsPlaceholder(r)
+		}
+		return nil
+	})
+
+	var doubt string
+	switch {
+	case err != nil || isComplete:
+		return skipped, err
+	case hasLostEnd:
+		doubt = "is of a journal whose end is damaged"
+	case source.End().Checkpoint != "": // only a journal that runs can sign
+		doubt = "was exported from a running journal or its archive"
+	default:
+		return skipped, nil
+	}
+	return 0, cli.NegativeAnswer(fmt.Errorf("%s %s, so it may lack the newest records, whose epochs an import would assign again. "+
+		"Use `journald restore`, which skips them, or import an `export --data` of the stopped journal. "+
+		"If you know that no record is missing, add --complete", file, doubt))
 }
 
 // store stores records in the journal of a configuration.
 func (im *importRun) store(
 	ctx context.Context, effective *config.Effective, records stream.Records,
 ) (err error) {
-	log, err := node.OpenForImport(ctx, effective, im.NewLogger(effective.Log, new(slog.LevelVar)))
+	log, err := node.OpenForImport(ctx, effective, im.skipped, im.NewLogger(effective.Log, new(slog.LevelVar)))
 	if err != nil {
 		return err
 	}
@@ -170,6 +209,7 @@ func importError(err error) error {
 // second pass stores them.
 type importRun struct {
 	*cli.Process
+	skipped       uint64          // sequences before the first record
 	last          uint64          // sequence of the last record
 	printWarning  func(io.Writer) // prints a warning after the check; may be nil
 	resumeCommand string          // shown after an interruption
@@ -177,7 +217,7 @@ type importRun struct {
 	storeProgress *cli.Progress // nil until the second pass starts
 }
 
-func (im *importRun) total() uint64 { return im.last }
+func (im *importRun) total() uint64 { return im.last - im.skipped }
 
 func (im *importRun) run(ctx context.Context, log *stream.Log, records stream.Records) error {
 	err := log.Import(ctx, records, im.last, im.reportProgress)
@@ -191,7 +231,7 @@ func (im *importRun) run(ctx context.Context, log *stream.Log, records stream.Re
 // stored set marks the start of the second pass.
 func (im *importRun) reportProgress(stored bool, sequence uint64) {
 	if !stored {
-		im.checkProgress.Update(sequence)
+		im.checkProgress.Update(sequence - im.skipped)
 		return
 	}
 	if im.storeProgress == nil {
@@ -201,12 +241,12 @@ func (im *importRun) reportProgress(stored bool, sequence uint64) {
 		}
 		im.storeProgress = im.NewProgress("import", im.total)
 	}
-	im.storeProgress.Update(sequence)
+	im.storeProgress.Update(sequence - im.skipped)
 }
 
 // hashedReader reads an export and, during the first pass, rebuilds the view
 // (the state that results from the records). The export ends with the hash of
-// the exporter's view, so the two can be compared without a third pass.
+// the exporter's view, so the two can be compared without another pass.
 type hashedReader struct {
 	*export.Reader
 	hash string // hash of the view; empty until the first read has ended
