@@ -10,8 +10,8 @@ import (
 )
 
 // A start without a configuration file is more often a slip than an order to
-// give up all groups. So a group that would lose its managed election or a
-// target keeps its policy, and its leaders go on.
+// give up all groups, and a new data directory does not know the file. So a group
+// that would lose its managed election or a target keeps its policy, and its leaders go on.
 //
 // Its targets are not touched, because the file also had the addresses of their
 // backends, and the defaults may lead to another cluster. They fail instead,

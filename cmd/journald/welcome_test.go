@@ -77,6 +77,7 @@ groups:
 	s.awaitText("/v1/groups/shop", "TargetFailing")
 	require.Zero(t, s.end(cli.ErrTerminated))
 
+	require.NoError(t, os.Remove(file))
 	s = serve(t, "--data", data, "--kubeconfig", "no-such-file")
 	s.awaitText("/v1/groups/shop", "without the configuration file")
 	require.Regexp(t, `shop/web +cm +k8s/configmap +failing +- +.*start it with --config`, s.must("get", "targets"))

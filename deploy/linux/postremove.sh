@@ -1,6 +1,6 @@
 #!/bin/sh
-# The journal and its user stay, also after a purge: a new journal would assign
-# old epochs again.
+# The journal and its user stay, also after a purge: the journal is the only
+# record of who has led.
 set -e
 
 if [ -d /run/systemd/system ]; then

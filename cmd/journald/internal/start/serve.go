@@ -31,7 +31,8 @@ func newServe(p *cli.Process) *cobra.Command {
 		Use:   "serve",
 		Short: "Run the server: journal, projector and HTTP API",
 		Long: "Run the server: journal, projector and HTTP API. By default the journal is in\n" +
-			"./data, on a NATS server in this process, and the API listens on 127.0.0.1:8086.\n\n" +
+			"./data, on a NATS server in this process, and the API listens on 127.0.0.1:8086.\n" +
+			"Without --config it reads the file of the data directory's last start, if any.\n\n" +
 			"SIGHUP and POST /-/reload read the configuration again. SIGTERM stops the server,\n" +
 			"and the exit code is 0.",
 		Example: "  journald serve\n  journald serve --observe kubernetes\n" +
@@ -53,9 +54,9 @@ const reopenWait = time.Second
 // cluster, or the NATS client has closed its connection.
 func serve(ctx context.Context, p *cli.Process, sources config.Sources) error {
 	for awaitsNATS := false; ; {
-		effective, err := config.Load(sources)
+		sources, effective, err := loadAsBefore(ctx, p, sources)
 		if err != nil {
-			return fmt.Errorf("invalid configuration: %w", err)
+			return err
 		}
 		hasRun, err := runServer(ctx, p, sources, effective)
 		// What has closed the connection, such as a low max_payload, may also prevent the next start.
@@ -79,7 +80,14 @@ func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effe
 	c.Logger = p.NewLogger(effective.Log, c.Level)
 	c.WithoutFile = sources.File == ""
 	c.Version, c.Revision = p.Version, p.Revision
-	c.Ready = func(n *node.Node) { printWelcome(ctx, p, n, effective, c.Logger) }
+	notes := notesOf(p, effective)
+	c.MayHavePredecessor = notes.mayHavePredecessor
+	c.Ready = func(n *node.Node) {
+		if err := errors.Join(notes.write(n.Address()), noteConfigFile(sources, effective)); err != nil {
+			c.Logger.WarnContext(ctx, "a slip at the next start may go unnoticed", "error", err)
+		}
+		printWelcome(ctx, p, n, effective, c.Logger)
+	}
 	if p.IsMain {
 		c.Environment = p.Env
 	}
