@@ -122,7 +122,8 @@ func (r *reader) fillUpTo(sequence uint64, at time.Time) {
 
 // beginning replaces the first record after skipped sequences, since no other kind may follow them.
 func beginning(sequence uint64, at time.Time) journal.Record {
-	e := journal.Event{ID: damagedKind, Source: journal.RoleProjector.Source(damagedKind), Group: "_", Time: at.UTC(), Data: &journal.Restore{}}
+	source := journal.RoleProjector.Source(damagedKind)
+	e := journal.Event{ID: damagedKind, Source: source, Group: "_", Time: at.UTC(), Data: &journal.Restore{}}
 	raw, err := e.Encode()
 	if err != nil {
 		panic(err) // the event is constant, apart from its time
