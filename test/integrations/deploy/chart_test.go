@@ -91,6 +91,8 @@ func TestChartDemandsAChoiceOfAccess(t *testing.T) {
 		_, err := s.Try(undecided + "--set loopback=true," + flags)
 		require.ErrorContains(t, err, "set loopback=false")
 	}
+	_, err := s.Try(undecided + "--set config.insecure=true,loopback=null") // the values of the former chart
+	require.ErrorContains(t, err, "--reset-then-reuse-values")
 	require.Contains(t, s.Run(template+"--set loopback=true"), "listen: 127.0.0.1:8086")
 	require.NotContains(t, s.Run(undecided+"--set tls.secretName=a,config.auth.tokens=a,replicas=3"), "insecure")
 }

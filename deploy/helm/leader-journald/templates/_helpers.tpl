@@ -58,7 +58,9 @@ labels:
 
 {{/* A default would either open the API to all pods, or cut the clients of an upgraded release off. */}}
 {{- define "journald.requireAccess" -}}
-{{- if .Values.loopback -}}
+{{- if and .Values.config.insecure (not (hasKey .Values "loopback")) -}}
+  {{- fail "--reuse-values has kept the earlier chart's default config.insecure=true: upgrade with --reset-then-reuse-values instead" -}}
+{{- else if .Values.loopback -}}
   {{- if or (gt (int .Values.replicas) 1) .Values.monitoring.enabled -}}
     {{- fail "with loopback=true neither other replicas nor Prometheus can reach journald: set loopback=false, and choose identities or config.insecure=true" -}}
   {{- end -}}
