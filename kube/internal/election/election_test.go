@@ -111,3 +111,11 @@ func TestOnlyAPausingHolderIsCreditedWithAnOutage(t *testing.T) {
 		require.Equal(t, want, s.since.Unix(), text)
 	}
 }
+
+func TestMissingLeaseIsTakenOnlyAfterItsHolderHasStopped(t *testing.T) {
+	e := &Elector{config: Config{LeaseDuration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second}}
+	var s sighting
+	s.update(nil, false, time.Now())
+	wait, _ := e.waitFor(&s)
+	require.Greater(t, wait, e.config.validity())
+}

@@ -131,8 +131,8 @@ func (e *Elector) announceWait(s *sighting) time.Duration {
 // waitFor returns how long the Lease must stay as it is, until nobody else works.
 func (e *Elector) waitFor(s *sighting) (_ time.Duration, reason string) {
 	c := &e.config
-	if s.last == nil {
-		return 2 * c.RetryPeriod, "it is missing; if it was just deleted, its holder creates it again"
+	if s.last == nil { // the API server keeps no trace of a deleted Lease, so a first start looks the same
+		return c.LeaseDuration, "it is missing, and may have been deleted under a holder that still works"
 	}
 	duration := time.Duration(ptr.Deref(s.last.Spec.LeaseDurationSeconds, 0)) * time.Second
 	n, hasNote := noteOf(s.last)
