@@ -653,3 +653,29 @@ func TestNoWriteWhileTheLeaseIsInDoubt(t *testing.T) {
 		m.await(t, "rest", "http://a")
 	})
 }
+
+// recheckingTarget passes on the function with which a push asks whether its instance is still active.
+type recheckingTarget struct {
+	*watchedTarget
+	recheck atomic.Pointer[func(context.Context) error]
+}
+
+func (m *recheckingTarget) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
+	m.recheck.Store(&doc.Recheck)
+	return m.watchedTarget.Push(ctx, doc)
+}
+
+func TestRecheckFindsATakeover(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l, target := openLog(t), &recheckingTarget{watchedTarget: newTarget()}
+		start(t, l, "p", map[string]projector.Target{"cm": target}).waitActive(t)
+		lead(t, l, "rest", "s1", "a")
+		target.await(t, "rest", "a")
+		recheck := *target.recheck.Load()
+		require.NoError(t, recheck(t.Context()))
+
+		_, err := l.Append(t.Context(), sim.Takeover("other", "takeover", time.Now().UTC()))
+		require.NoError(t, err)
+		require.ErrorContains(t, recheck(t.Context()), "another instance has taken over")
+	})
+}

@@ -61,6 +61,10 @@ type Document struct {
 	// [view.ForcedElection].
 	ReelectCause time.Time
 
+	// Recheck is for an object without a fence, and may be nil. It succeeds if the writer is still the
+	// active instance. See [Target] for when to call it.
+	Recheck func(context.Context) error
+
 	retires bool // the object is to be removed after the push
 }
 
@@ -213,6 +217,10 @@ func (o *Observation) toEventData(target string) *journal.Watch {
 //   - A push never changes an object that shows a higher sequence, not even to
 //     withdraw an entry. It fails with [ErrSuperseded] and returns the
 //     revision.
+//   - An object without a fence can't refuse a late write. So a push with
+//     [Document.Recheck] calls that after it has read the object, and before its
+//     conditional write. A creation has no such condition, so a missing object
+//     is first created without a leader, and stays so if the push then fails.
 //   - A target that stores [Document.Owner] asks [Document.Admit] instead, and
 //     its watch reports a change of the owner.
 //   - The rest of the object stays unchanged, byte for byte: other keys,

@@ -55,7 +55,7 @@ func TestConformance(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			conformance.Suite{New: s.newObject, Visible: s.visible, Owned: true}.Run(t)
+			conformance.Suite{New: s.newObject, Visible: s.visible, Owned: true, Rechecks: true}.Run(t)
 		})
 	}
 }

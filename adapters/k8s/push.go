@@ -20,7 +20,7 @@ var (
 	errElectionLock = errors.New("a live election is under way there, which only may be observed: have kind: k8s/election, or another object")
 )
 
-// push makes the object show the leaders in doc, with at most one write.
+// push makes the object show the leaders in doc, with at most one write to an existing object.
 //
 // It compares doc with the newest known version, and writes only if they
 // differ, on condition that this version is still current. After a conflict the
@@ -60,7 +60,10 @@ func (o *object) publish(ctx context.Context, doc *projector.Document) (projecto
 		return projector.Receipt{Revision: base.revision, Rejected: p.rejected}, nil
 	}
 
-	written, err := o.replace(ctx, base, p.nextObject())
+	if err := p.standInForFence(ctx); err != nil {
+		return projector.Receipt{}, err
+	}
+	written, err := o.replace(ctx, p.base, p.nextObject())
 	if err != nil {
 		return projector.Receipt{}, err
 	}
@@ -110,6 +113,23 @@ func (p *plan) compare() error {
 	differs := len(p.changed) > 0 || p.base.whole == nil || p.base.fence() != p.doc.Sequence || p.base.owner() != p.doc.Owner
 	p.needsWrite = differs && len(p.accepted()) > 0
 	return nil
+}
+
+// standInForFence makes the write to an object without a fence depend on a version
+// that is older than a look at the journal. It creates a missing object for that.
+func (p *plan) standInForFence(ctx context.Context) (err error) {
+	if p.doc.Recheck == nil || p.base.fence() != 0 {
+		return nil
+	}
+	if o := p.object; p.base.whole == nil {
+		if p.base, err = o.replace(ctx, p.base, o.newManagedObject()); err != nil {
+			return err
+		}
+		if err := p.base.decodeWhole(o.kind); err != nil {
+			return err
+		}
+	}
+	return p.doc.Recheck(ctx)
 }
 
 // checkWritable returns an error if the object belongs to another system,

@@ -205,6 +205,9 @@ func (t *serviceTarget) Push(ctx context.Context, doc *projector.Document) (rece
 func (t *serviceTarget) push(ctx context.Context, s *serviceState, p *slicePlan) (projector.Receipt, error) {
 	before := s.observation("").Entry
 	for _, slice := range p.writes {
+		if err := t.standInForFence(ctx, s, p, slice); err != nil {
+			return projector.Receipt{}, err
+		}
 		if err := t.write(ctx, s, slice); err != nil {
 			return projector.Receipt{}, err
 		}
@@ -222,6 +225,22 @@ func (t *serviceTarget) push(ctx context.Context, s *serviceState, p *slicePlan)
 		receipt.Changed = []string{t.subject.component}
 	}
 	return receipt, nil
+}
+
+// standInForFence is like [plan.standInForFence]. It gives want the version of a slice that it has created.
+func (t *serviceTarget) standInForFence(ctx context.Context, s *serviceState, p *slicePlan, want *discoveryv1.EndpointSlice) error {
+	family := corev1.IPFamily(want.AddressType)
+	if p.doc.Recheck == nil || sliceFence(s.own[family]) != 0 {
+		return nil
+	}
+	if s.own[family] == nil {
+		empty := route{service: p.service, doc: &projector.Document{}, subject: p.subject}
+		if err := t.write(ctx, s, empty.slice(family, nil)); err != nil {
+			return err
+		}
+		*want = *p.slice(family, s.own[family])
+	}
+	return p.doc.Recheck(ctx)
 }
 
 func (t *serviceTarget) write(ctx context.Context, s *serviceState, slice *discoveryv1.EndpointSlice) (err error) {

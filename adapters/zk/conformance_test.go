@@ -32,6 +32,7 @@ func TestConformance(t *testing.T) {
 	for name, s := range layoutCases() {
 		t.Run(name, func(t *testing.T) {
 			conformance.Suite{
+				Rechecks: true,
 				New:      func(tb testing.TB) conformance.Object { return s.newObject(tb, single.Servers(tb), longSessionTimeout) },
 				Visible:  s.visible,
 				Parallel: true,

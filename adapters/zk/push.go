@@ -97,11 +97,45 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 		}
 	}
 
+	if base.fence.Sequence == 0 && doc.Recheck != nil {
+		if p, err = o.standInForFence(ctx, s, p, doc); err != nil {
+			return projector.Receipt{}, err
+		}
+	}
 	written, err := o.write(ctx, s, p)
 	if err != nil {
 		return projector.Receipt{}, err
 	}
 	return projector.Receipt{Revision: written.revision, Wrote: true, Changed: p.changedComponents}, nil
+}
+
+// standInForFence returns a plan whose write depends on a fence node that is older than a look
+// at the journal. It creates a missing one without a sequence, and changes no leader.
+func (o *object) standInForFence(ctx context.Context, s *session, p *writePlan, doc *projector.Document) (*writePlan, error) {
+	if p.placesFence() || p.fence.Generation == "" {
+		empty, err := o.withoutLeader(p)
+		if err != nil {
+			return nil, err
+		}
+		base, err := o.write(ctx, s, empty)
+		if err != nil {
+			return nil, err
+		}
+		p = o.newWritePlan(base, doc, new(doc.Entries[o.component]), p.content)
+		p.claim = base.fenceNode
+	}
+	return p, doc.Recheck(ctx)
+}
+
+// withoutLeader returns the plan that creates the nodes of p empty. They must be
+// created together with the claim, by which [object.entryDeletion] knows them.
+func (o *object) withoutLeader(p *writePlan) (_ *writePlan, err error) {
+	empty := *p
+	empty.fence = &fence{Owner: p.fence.Owner, Subject: p.fence.Subject}
+	empty.content, err = o.layout.encode(0, &projector.Entry{})
+	empty.preparesEntry = p.createsEntry()
+	empty.keepEntry = !p.createsEntry() || empty.content.mustBeAbsent
+	return &empty, err
 }
 
 // writePlan describes the znode changes that publish the leader of one
@@ -110,6 +144,7 @@ type writePlan struct {
 	baseVersion       *objectVersion
 	content           nodeContent
 	keepEntry         bool // the entry is right already, and only the fence is written
+	preparesEntry     bool // the next write needs the directories of the entry
 	fence             *fence
 	changedComponents []string // name of the component, if readers will see another leader
 	needsWrite        bool
@@ -286,7 +321,7 @@ func (o *object) prepareCreation(ctx context.Context, s *session, p *writePlan) 
 }
 
 func (o *object) createParents(ctx context.Context, s *session, p *writePlan, acl []gozk.ACL) error {
-	if p.createsEntry() {
+	if p.createsEntry() || p.preparesEntry {
 		if err := o.planDirectories(ctx, s, p, acl); err != nil {
 			return err
 		}

@@ -47,6 +47,9 @@ type Suite struct {
 	// Owned is set if the target stores [projector.Document.Owner].
 	Owned bool
 
+	// Rechecks is set if the target calls [projector.Document.Recheck].
+	Rechecks bool
+
 	// Parallel runs all tests at the same time.
 	Parallel bool
 
@@ -142,6 +145,9 @@ func (s Suite) Run(t *testing.T) {
 	add("read", readChecks())
 	if s.newFixture(t).hasSeveralComponents() {
 		add("push", sharedChecks())
+	}
+	if s.Rechecks {
+		add("missing fence", unfencedChecks())
 	}
 	if s.Owned {
 		add("owners", ownerChecks())
