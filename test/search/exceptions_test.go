@@ -11,7 +11,7 @@ type exception string
 const (
 	unnoticedLoss    exception = "a former holder still claims the lock"
 	concurrentClaims exception = "two claims without revisions are handled together"
-	lostFence        exception = "a replaced instance writes to a deleted object"
+	lateGrant        exception = "a single grant from before a rebuild arrives late"
 	formerStore      exception = "a revision of the former store delays the holder"
 )
 
@@ -23,10 +23,7 @@ func (j *judge) except(e exception) {
 }
 
 // excuseReturn returns the exception by which the target may show a term after a newer one, or "".
-func (j *judge) excuseReturn(t, newer *term, writer *instance) exception {
-	if writer != j.active && !j.hadFence {
-		return lostFence
-	}
+func (j *judge) excuseReturn(t, newer *term) exception {
 	if j.route.isManaged || (t.revision != nil && t.store == newer.store) {
 		return ""
 	}
@@ -36,6 +33,8 @@ func (j *judge) excuseReturn(t, newer *term, writer *instance) exception {
 		return unnoticedLoss
 	case isNews && t.revision == nil && t.lastClaimArrived < newer.lastGrantStored:
 		return concurrentClaims
+	case isNews && t.store < newer.store && j.route.sendsGrants:
+		return lateGrant
 	}
 	return ""
 }
@@ -49,7 +48,7 @@ func (t *term) isReported() bool {
 // timeToShow returns the time within which the target must show a holder.
 func (j *judge) timeToShow(t *term) time.Duration {
 	for _, other := range j.terms {
-		if other.lock == t.lock && other.store < t.store && other.lastGrantStored > t.wonAt {
+		if other.lock == t.lock && other.store < t.store && j.mayPrevail(other, t) {
 			if time.Since(later(t.since, j.calmFrom)) > showWithin {
 				j.except(formerStore)
 			}
@@ -57,4 +56,14 @@ func (j *judge) timeToShow(t *term) time.Duration {
 		}
 	}
 	return showWithin
+}
+
+// mayPrevail reports whether journald can't tell that a claim with a revision of a former store is older than a term.
+// A lock report has a cursor, which shows that unless the term was not recorded yet, or its holder has fallen silent.
+func (j *judge) mayPrevail(former, t *term) bool {
+	if former.lastGrantStored <= t.wonAt {
+		return false
+	}
+	isBeforeTerm := t.firstGrantStored == 0 || former.firstGrantStored < t.firstGrantStored
+	return j.route.sendsGrants || isBeforeTerm || former.isClaimedAfterItsEnd
 }

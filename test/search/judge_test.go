@@ -33,7 +33,6 @@ type judge struct {
 	shown      map[*lock]*term
 	newest     map[*lock]*term // that the target has ever shown
 	forgotten  []*term
-	hadFence   bool // before the present write
 	exceptions []exception
 	broken     error
 }
@@ -70,7 +69,6 @@ func (j *judge) fail(format string, args ...any) {
 // noteWrite judges each change of the target. The writer is nil if it is not journald.
 func (j *judge) noteWrite(writer *instance) {
 	entries := j.target.Show().Entries
-	defer func() { j.hadFence = j.target.Show().Sequence != 0 }()
 	for _, l := range j.locks {
 		var t *term
 		if e := entries[l.component]; e != nil {
@@ -88,18 +86,18 @@ func (j *judge) noteWrite(writer *instance) {
 			j.checkRemoval(before)
 		} else {
 			j.tell("The target shows %s for %s", t, l.component)
-			j.checkOrder(t, writer)
+			j.checkOrder(t)
 		}
 	}
 }
 
-func (j *judge) checkOrder(t *term, writer *instance) {
+func (j *judge) checkOrder(t *term) {
 	newest := j.newest[t.lock]
 	if newest == nil || newest.number <= t.number {
 		j.newest[t.lock] = t
 		return
 	}
-	if e := j.excuseReturn(t, newest, writer); e != "" {
+	if e := j.excuseReturn(t, newest); e != "" {
 		j.except(e)
 		return
 	}
