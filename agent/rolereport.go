@@ -19,7 +19,6 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
-	"github.com/leadership-journal/journald/policy"
 )
 
 // lockClient is a client of journald's HTTP API.
@@ -87,12 +86,10 @@ func (a *Agent) reportRole(ctx context.Context) error {
 	return nil
 }
 
-// followStanding keeps the group's policy up to date, and closes first once it is known.
+// followStanding keeps the group's policy up to date, and closes first once it is known. A managed
+// group does not end the agent, since its reports keep journald from electing beside the program.
 func (r *roleReporter) followStanding(ctx context.Context, first chan<- struct{}) error {
 	return r.opts.Client.Follow(ctx, r.opts.Name, func(s client.Standing) error {
-		if s.Policy.Election == policy.Managed {
-			return fmt.Errorf("journald itself elects in the group %s, but role is for a program that elects by itself", r.group)
-		}
 		if r.standing.Swap(&s) == nil {
 			close(first)
 		}
@@ -187,7 +184,7 @@ func (r *roleReporter) send(ctx context.Context, wait time.Duration) (pause time
 	case err != nil:
 		r.remark("journald has not taken the report, so it may show an outdated leader: " + err.Error())
 		r.hooks.follow(ctx, r.component, &r.report, &api.LockResult{StepDown: r.hooks.isYielding(r.report.Session)})
-		return r.opts.role.period, nil //nolint:nilerr // the next report is the retry
+		return time.Duration(r.standing.Load().Policy.Lease.RenewEvery), nil //nolint:nilerr // the next report is the retry
 	case answer.Doubted:
 		r.remark("another program also says that it leads: " + answer.Reason)
 	default:

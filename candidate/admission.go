@@ -13,7 +13,7 @@ import (
 
 // A candidate stays out of a group with the other kind of election. Its join would
 // replace a process of the same name, and journald would hand it a leadership that
-// it can't use. So it sends nothing until a standing shows that it fits.
+// it can't use. So it sends nothing but the claims of outside.go until a standing shows that it fits.
 
 var errOtherElection = errors.New("the group has the other kind of election; change the candidate's configuration or the group's policy")
 

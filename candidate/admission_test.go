@@ -31,9 +31,45 @@ func TestElectorLeavesAManagedGroupOnlyAfterItsWork(t *testing.T) {
 		require.False(t, b.isLeading())
 
 		lose()
-		advance(time.Second)
+		advance(16 * time.Second)
 		require.True(t, b.isLeading())
 		require.Equal(t, 1, sim.countRecords("leave"))
+	})
+}
+
+func TestStandbyThatWinsTheFreedLockHoldsBackTheElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim, first, second := newSimulation(t, policy.Default()), newManualElection(), newManualElection()
+		startService(t, sim, "a", first.configure)
+		startService(t, sim, "b", second.configure)
+		synctest.Wait()
+		lose := first.win(t)
+		advance(time.Second)
+		sim.becomeManaged()
+		elected := startService(t, sim, "c")
+		advance(time.Minute)
+
+		lose()
+		advance(3 * time.Second)
+		lose = second.win(t)
+		for range 600 {
+			advance(time.Second)
+			require.False(t, elected.isLeading())
+		}
+		lose()
+		advance(16 * time.Second)
+		require.True(t, elected.isLeading())
+	})
+}
+
+func TestElectorIsPublishedAtOnceWhenTheGroupIsExternalAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := newSimulation(t, managedPolicy())
+		startService(t, sim, "a", newLatch().configure)
+		advance(10 * time.Minute)
+		sim.publish("", &journal.Policy{Policy: policy.Default(), Order: journal.Order{Actor: "alice", Reason: "test"}})
+		advance(time.Second)
+		require.Equal(t, 1, sim.countRecords("confirm"))
 	})
 }
 
@@ -48,6 +84,6 @@ func TestWorkOfAnElectorDoesNotWaitForAManagedGroup(t *testing.T) {
 		require.ErrorContains(t, err, "the journal rejected the term")
 		a.stop()
 		require.Zero(t, time.Since(began))
-		require.Zero(t, sim.countRecords("join")+sim.countRecords("grant")+sim.countRecords("leave"))
+		require.Zero(t, sim.countRecords("join")+sim.countRecords("confirm")+sim.countRecords("leave"))
 	})
 }

@@ -561,3 +561,69 @@ func TestLockWithTwoHolders(t *testing.T) {
 		})
 	}
 }
+
+// The store was rebuilt below a revision that journald has never seen.
+func TestLockLateReportDisplacesNoLivingLeader(t *testing.T) {
+	for name, isFirst := range map[string]bool{"a later request": false, "a first request": true} {
+		t.Run(name, func(t *testing.T) {
+			virtual.Test(t, func(t *testing.T) {
+				s := newLockStory(t)
+				late := s.process("c", "1")
+				if !isFirst {
+					late.ask()
+				}
+				s.a.letsGo().ask()
+				require.NotZero(t, s.b.wins(11).ask().Epoch)
+				require.Zero(t, late.wins(5001).once().Epoch)
+				reportFor(15*time.Second, s.a, s.b)
+				s.shows("b:1")
+			})
+		})
+	}
+}
+
+func TestLockHoldsBackAManagedElection(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newLockStory(t)
+		managed := policy.Default()
+		managed.Election = policy.Managed
+		order := &journal.Policy{Policy: managed, Order: journal.Order{Actor: "alice", Reason: "move"}}
+		_, err := s.log.Append(t.Context(), journal.Event{ID: "move", Source: "operator/alice", Group: "shop", Time: time.Now(), Data: order})
+		require.NoError(t, err)
+
+		elected, request := s.campaigner("c", s.tokens["c"]), api.Campaign{Candidate: "c", Incarnation: "1"}
+		leadsAfter := func(seconds int) bool {
+			var result api.CampaignResult
+			for range seconds {
+				virtual.Advance(time.Second)
+				for _, r := range []*lockReporter{s.a, s.b} {
+					require.Contains(t, r.send().body, "problem:not-external")
+				}
+				require.NoError(t, json.Unmarshal([]byte(elected.send(mailer+"/campaign", request).body), &result))
+				request.Cursor, request.Epoch = result.Cursor, result.Epoch
+			}
+			return result.Leads
+		}
+		alerts := func() (text string) {
+			s.projector.Read(func(v *view.View) { text = fmt.Sprint(v.Component("shop", "mailer").Alerts) })
+			return text
+		}
+
+		require.False(t, leadsAfter(60))
+		require.Regexp(t, "NoLeader.* a claims a lock", alerts())
+		require.Less(t, s.projector.Status().Applied, uint64(40), "not each report is stored")
+		s.a.letsGo()
+		require.False(t, leadsAfter(5))
+		s.b.wins(11)
+		require.False(t, leadsAfter(60))
+		s.b.letsGo()
+		require.True(t, leadsAfter(20))
+
+		s.a.wins(12)
+		require.True(t, leadsAfter(5))
+		require.Contains(t, alerts(), "TwoHolders")
+		s.a.letsGo()
+		require.True(t, leadsAfter(2))
+		require.NotContains(t, alerts(), "TwoHolders")
+	})
+}

@@ -60,6 +60,9 @@ func (d *decider) orderInTheWay() string {
 func (d *decider) whyNobodyLeads() string {
 	c, w := d.component, d.component.Workload()
 	cause := d.orderInTheWay()
+	if claimant := d.livingClaimant(); claimant != "" {
+		return claimant + " claims a lock outside journald, although journald elects in this group; stop that replica, or set election: external"
+	}
 	switch last := c.LastEndedTerm(); {
 	case cause != "":
 		return cause + "; see " + suggest("journald why", d.subject())

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,14 +46,19 @@ const bothReport = " both report that they "
 func (d *decider) updateTwoHoldersAlert() {
 	const over = "one of the two has let go, was replaced or is silent"
 	second, t := d.secondHolder(), d.component.Term
-	if second == "" {
+	claimant := d.claimantBesideLeader()
+	if second = cmp.Or(claimant, second); second == "" {
 		d.clearAlert(alertTwoHolders, over, 0)
 		return
 	}
 	alert := &journal.Alert{Name: alertTwoHolders, Subject: fmt.Sprintf("%s@%d", second, t.Epoch)}
-	if second == t.Candidate {
+	switch {
+	case second == t.Candidate:
 		alert.Reason = "two processes named " + second + bothReport + "lead; look for a fork or a copy of that replica, and stop one"
-	} else {
+	case claimant != "":
+		alert.Reason = t.Candidate + " and " + second + bothReport + "lead: journald has elected " + t.Candidate +
+			", and " + second + " claims a lock outside journald; stop " + second
+	default:
 		alert.Reason = t.Candidate + " and " + second + bothReport + "hold the lock, and " + t.Candidate +
 			" is published; look at the lock, and stop the one that has lost it"
 	}
@@ -83,6 +89,29 @@ func (d *decider) secondHolder() string {
 	}
 	if h.Twin.Epoch == t.Epoch && !d.deadlinePassed(until) {
 		return t.Candidate
+	}
+	return ""
+}
+
+// claimantBesideLeader returns the name of a process that claims an outside lock while an elected leader works, or "".
+func (d *decider) claimantBesideLeader() string {
+	c, t := d.component, d.component.Term
+	if len(c.outsideClaims()) == 0 || d.group.AwaitsFirstGrant(c) {
+		return ""
+	}
+	if t == nil || !t.Confirmed || t.Released || !d.leaseExpiredSince().IsZero() {
+		return ""
+	}
+	// A claim that is renewed slowly must not end the page each time, and one from before the term begins none.
+	for _, claim := range c.outsideClaims() {
+		until := claim.Heard.Add(d.group.twinLifetime())
+		if isAlertActive(c.Alerts, alertTwoHolders) {
+			until = maxTime(until, d.liveness.Breaks.ResumedAt().Add(d.group.twinLifetime()))
+		}
+		isRecent := claim.Heard.After(t.Since.Add(-time.Duration(d.group.Policy.Lease.Duration)))
+		if !claim.IsOver && isRecent && !d.deadlinePassed(until) {
+			return claim.Candidate
+		}
 	}
 	return ""
 }

@@ -15,9 +15,11 @@ import (
 func (f *recordApplier) refuseExternalGrant(d *journal.Grant) judgement {
 	s, t := f.component.endedSession(d.Session), f.component.Term
 	wasTerm := (s != nil && s.hadTerm()) || (t != nil && t.Session == d.Session)
-	if f.group.has(feature.ElectionConflict) && f.role == journal.RoleObserver && !wasTerm {
+	isRenewal := f.group.has(feature.OutsideLocks) && d.Follows == journal.AnySession // no revoke need follow it
+	if f.group.has(feature.ElectionConflict) && f.role == journal.RoleObserver && !wasTerm && !isRenewal {
 		f.component.mutableHandover().Conflict = d.Session
 	}
+	f.noteOutsideClaim(d)
 	return f.result(Invalid, "the group's election is managed: the projector grants")
 }
 

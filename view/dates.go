@@ -161,6 +161,9 @@ func (w dateWalk) handover(h *Handover) {
 	walkAll(w.in("Ends"), h.Ends, func(w dateWalk, n *EndNote) { w.in("Lapse").vacancy(n.Lapse) })
 	walkAll(w.in("Late"), h.Late, dateWalk.lateSession)
 	walkAll(w.in("LateReports"), h.LateReports, dateWalk.lateSession)
+	if h.Outside != nil {
+		walkAll(w.in("Outside.Claims"), h.Outside.Claims, func(w dateWalk, c *outsideClaim) { w.in("Heard").time(&c.Heard) })
+	}
 	if h.Dropped != nil {
 		w.in("Dropped.At").time(&h.Dropped.At)
 	}

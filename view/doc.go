@@ -29,7 +29,7 @@
 //	deciding      decide, ruletable, workqueue, batches, liveness
 //	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, earlyconfirm, lateterm, twoholders, conflict
 //	candidates    membership, fitness, obstacles, silence, departure, failures, failingterms
-//	elections     elections, doubt, balance, jobs
+//	elections     elections, outside, doubt, balance, jobs
 //	yields        yields, yieldlimit, sharedfault, safetransfer, standback, steering, forcedelection
 //	targets       push, observe, owner, guarded
 //	observers     observedlock, interruption, mutex, workload, causes

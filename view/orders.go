@@ -219,6 +219,9 @@ func (f *recordApplier) applyPolicy(d *journal.Policy) judgement {
 		return f.takeObjects(d)
 	}
 
+	if d.Policy.Election != f.group.Policy.Election {
+		f.switchElection(d.Policy.Election)
+	}
 	f.group.Policy = d.Policy
 	if d.Policy.Election == policy.Managed {
 		f.group.LongestLease = max(f.group.LongestLease, d.Policy.Lease.Duration)

@@ -82,6 +82,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 // markElectedByJournald records that journald has elected the leader of the new
 // term.
 func (f *recordApplier) markElectedByJournald() {
+	f.component.endMove()
 	k := f.group.Candidates[f.component.Term.Candidate]
 	if k == nil {
 		return
@@ -466,6 +467,9 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		return f.result(Void, why)
 	}
 	c.markOver(d.Session)
+	if d.Decision == nil {
+		f.endOutsideClaim(d.Session)
+	}
 	if c.Term == nil || c.Term.Session != d.Session {
 		// The revoke may have overtaken its grant. Remember the session, so
 		// that the grant is refused when it arrives.

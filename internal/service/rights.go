@@ -387,6 +387,8 @@ func (h *sessionHolders) holderInView(e *journal.Event, session string) (candida
 			return s.ID == session
 		}); i >= 0 {
 			candidate = c.Sessions[i].Candidate
+		} else {
+			candidate = c.OutsideClaimant(session)
 		}
 	})
 	return candidate

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -61,6 +62,14 @@ func (e Election) ReportLock(ctx context.Context, request *api.LockReport) (*api
 }
 
 func (all reports) serve(ctx context.Context) error {
+	err := all.reconcile(ctx)
+	if problem, ok := errors.AsType[*api.Error](err); ok && problem.Status == http.StatusConflict {
+		return cmp.Or(all.recordOutsideClaims(ctx), err)
+	}
+	return err
+}
+
+func (all reports) reconcile(ctx context.Context) error {
 	first := all[0]
 	if err := all.begin(ctx); err != nil {
 		return err

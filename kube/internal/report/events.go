@@ -78,6 +78,29 @@ func (m *member) leaveManagedGroup(ctx context.Context) error {
 	return err
 }
 
+// claimLeases tells a managed group of the Leases that this process holds, and returns the time until it must do so
+// again. journald refuses these grants, but holds back its own first one while they keep coming.
+func (m *member) claimLeases(ctx context.Context) time.Duration {
+	if wait := time.Until(m.nextClaim); wait > 0 {
+		return wait
+	}
+	var events []object
+	for _, r := range m.reporters {
+		if r.term.Load() != nil && r.config.IsHeld() {
+			events = append(events, r.event("grant", time.Now(), object{"session": r.known.session}))
+		}
+	}
+	interval := max(m.policy.Lease.RenewEvery.Duration, minRetry)
+	if len(events) == 0 {
+		return interval
+	}
+	m.nextClaim = time.Now().Add(interval)
+	if _, err := m.send(ctx, events...); err != nil && ctx.Err() == nil {
+		m.config.Logger.Error(err, "journald was not told that this process holds the Lease, and may elect another leader")
+	}
+	return time.Until(m.nextClaim)
+}
+
 func (m *member) join(ctx context.Context) error {
 	var s standing
 	if err := m.client.call(ctx, http.MethodGet, m.path(), nil, &s); err != nil {

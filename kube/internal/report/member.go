@@ -28,6 +28,7 @@ type member struct {
 	reporters []*Reporter
 	known     membership
 	policy    policy
+	nextClaim time.Time
 	patience  int // heartbeats for which the journal may disagree
 }
 
@@ -147,6 +148,9 @@ func (m *member) runAt(ctx context.Context, path string) {
 			follow()
 		}
 
+		if m.policy.Election == managed {
+			pause = min(pause, m.claimLeases(ctx))
+		}
 		select {
 		case s := <-standings:
 			m.apply(s)

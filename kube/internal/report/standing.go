@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	external                 = "external"
+	external, managed        = "external", "managed"
 	minPatience, maxPatience = 3, 100
 )
 

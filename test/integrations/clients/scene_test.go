@@ -33,6 +33,7 @@ import (
 
 const (
 	staleAfter = 6 * time.Second // in the configuration impatient
+	shortLease = 4 * time.Second // in the configuration moving
 	settle     = 2 * time.Second // four heartbeats
 )
 
@@ -45,6 +46,7 @@ const (
 	external         = group + `policy: {election: external, ` + times + `}}]`
 	impatient        = group + `policy: {health: {period: 1s, staleAfter: 6s}, ` + times + `}}]`
 	managed          = group + `policy: {election: managed, ` + times + `}}]`
+	moving           = group + `policy: {election: managed, flapping: 100, leaderlessAfter: 10m, lease: {renewEvery: 500ms, duration: 4s}}}]`
 	managedByDefault = `defaults: {policy: {election: managed, onRevoke: clear, ` + times + `}}`
 )
 

@@ -3,6 +3,7 @@
 package clients_test
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -108,17 +109,36 @@ var cases = []struct {
 	},
 	{
 		name: "a managed group with a leader of its name", config: managed,
-		target: "a", operator: "confirmed a",
+		target: "a", operator: "confirmed a TwoHolders",
 		play: func(s *scene) {
 			s.runManaged("a")
 			before := s.standing()
 			a := s.start()
 			a.win()
 			a.says("election: external")
-			s.stays("confirmed a", settle)
+			s.await("confirmed a TwoHolders")
 			after := s.standing()
 			require.Equal(s.t, before.Incarnation, after.Incarnation)
 			require.Equal(s.t, before.Terms[0].Epoch, after.Terms[0].Epoch)
+		},
+	},
+	{
+		name: "a move to managed elections, in which it wins the freed lock", config: external, isAboutGrants: true,
+		target: "b", operator: "confirmed b",
+		play: func(s *scene) {
+			a := s.join()
+			s.rivalLeads()
+			s.server.Kill()
+			s.serve(moving)
+			a.win()
+			slowly.Until(s.t, "it claims the lock", func() bool {
+				return strings.Contains(s.command(0, "get", "events", s.group, "-o", "wide"), "invalid")
+			})
+			epoch := s.component().Epoch
+			s.newReplica("b").execute(s.runCommand("--name", "b"))
+			requireSteady(s.t, fmt.Sprint(epoch), func() string { return fmt.Sprint(s.component().Epoch) }, 3*shortLease)
+			a.kill()
+			slowly.Until(s.t, "journald elects", func() bool { return s.component().Epoch > epoch })
 		},
 	},
 	{

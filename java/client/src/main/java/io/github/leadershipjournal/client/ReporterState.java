@@ -765,6 +765,18 @@ final class ReporterState {
     return managed && mustJoin;
   }
 
+  /**
+   * Returns a grant for each lock that the host holds in a managed group. journald refuses
+   * them, but holds back its own first grant while they keep coming.
+   */
+  synchronized List<Object> claims() {
+    List<Object> claims = new ArrayList<>();
+    if (managed && !isClosing()) {
+      terms.forEach((component, term) -> claims.add(grantEvent(component, term).json));
+    }
+    return claims;
+  }
+
   synchronized boolean isClosing() {
     return closing || closed;
   }
