@@ -72,7 +72,7 @@ func TestFileCoversAQuietTime(t *testing.T) {
 			args := append(strings.Fields(question), end)
 			require.Equal(t, s.must(args...), s.must(append(args, "--file", file)...), "%s of %s", question, name)
 		}
-		require.Contains(t, s.run("verify", "--file", file).err, "complete up to")
+		require.Equal(t, name != "redacted", strings.Contains(s.run("verify", "--file", file).err, "complete up to"), "by a signature")
 		require.Equal(t, cli.ExitUsage, s.run("why", "web", "--file", file, "--at", "now").code)
 	}
 }

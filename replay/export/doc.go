@@ -18,8 +18,8 @@
 // checkpoint is a signed note of exactly these records, if the exporter has a
 // key.
 //
-// With [Options.Redact] the first line has "redacted", and the last one no
-// checkpoint. A record that was changed states its new leaf hash, as
+// With [Options.Redact] the first line has "redacted", and the last one
+// only the time "until" in place of the checkpoint. A record that was changed states its new leaf hash, as
 // "leaf". The sha256 in the last line covers all lines that no leaf
 // hash covers: the first line, the changed records, and the last line.
 //

@@ -305,15 +305,17 @@ type Trailer struct {
 	// Key is the public key of the checkpoint, or empty. It proves nothing
 	// by itself: compare it with the same key from a trusted source.
 	Key string
+
+	unsignedUntil time.Time // of a redacted file, which has no checkpoint
 }
 
-// Until returns the time up to which the file has all records, as its checkpoint
-// states. If it is zero, nothing is known after the last record.
+// Until returns the time up to which the file has all records, as its checkpoint or
+// a redacted file states. If it is zero, nothing is known after the last record.
 func (e *Trailer) Until() time.Time {
 	if c, err := seal.Open([]byte(e.Checkpoint), e.Key); err == nil && c.Size == e.Last && c.Root == e.Root {
 		return c.Until
 	}
-	return time.Time{}
+	return e.unsignedUntil
 }
 
 // append appends the last line without its digest, which covers this text.
@@ -328,6 +330,8 @@ func (e *Trailer) append(b []byte) []byte {
 	if e.Checkpoint != "" {
 		b = appendQuoted(append(b, `,"checkpoint":`...), e.Checkpoint)
 		b = appendQuoted(append(b, `,"key":`...), e.Key)
+	} else if !e.unsignedUntil.IsZero() {
+		b = append(appendTime(append(b, `,"until":"`...), e.unsignedUntil), '"')
 	}
 	return append(b, digestField...)
 }
@@ -367,6 +371,8 @@ func (s *scanner) readLastLine(m Manifest, root *tlog.Hash) (e Trailer) {
 		e.Checkpoint = s.readEscapedString()
 		s.expect(`,"key":"`)
 		e.Key = s.readEscapedString()
+	} else if m.Redacted && s.accept(`,"until":"`) {
+		e.unsignedUntil = s.readTime()
 	}
 	return e
 }

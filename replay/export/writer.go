@@ -19,7 +19,7 @@ type Options struct {
 	Redact bool      // replace addresses and free texts; the file is then not signed
 	Key    *seal.Key // if not nil, the file ends with a signed checkpoint
 
-	// Until is signed with the records, see [Trailer.Until]. It needs a Key.
+	// Until is signed with the records, see [Trailer.Until]. It needs a Key, or Redact.
 	Until time.Time
 
 	// Checkpoint is a signed note of exactly these records, for a writer without
@@ -171,6 +171,9 @@ func (w *Writer) Close() error {
 	end := Trailer{Last: last, Root: w.checker.merkleTree.Root()}
 	if w.options.Lost == nil {
 		end.ViewHash = w.view.Hash()
+	}
+	if w.redactor != nil {
+		end.unsignedUntil = w.options.Until
 	}
 	end.Checkpoint, end.Key = w.options.Checkpoint, w.options.CheckpointKey
 	if w.options.Key != nil && last > 0 {
