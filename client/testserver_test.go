@@ -70,6 +70,7 @@ func (srv *testServer) start() {
 	if srv.adjust != nil {
 		srv.adjust(c.Settings)
 	}
+	c.Settings.NATS.AssumeSync = !c.Settings.NATS.Embedded
 	var err error
 	srv.Node, err = node.Open(context.WithoutCancel(srv.t.Context()), c)
 	require.NoError(srv.t, err)

@@ -69,6 +69,7 @@ func TestFirstJournalElectsAtOnce(t *testing.T) {
 	})
 }
 
+// The wait of rule Predecessor neither ends nor begins again at a restart.
 func TestSuccessorWaitsOneLeaseInItsLife(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		c, start := managed(t), time.Now()
