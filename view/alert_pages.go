@@ -67,6 +67,8 @@ func (d *decider) hasRecovered(raised uint64) bool {
 	switch {
 	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent():
 		return false
+	case t != nil && g.HolderLeft(t) != 0 && c.healthPage() != nil && g.has(feature.UncuredLeaders): // nobody runs its checks
+		return false
 	case t == nil, !g.isLed(c) && !t.HasLapsed() && g.hasObservedLeader(c):
 		return g.hasObservedLeader(c) && !c.handoverState().Illness.lasts()
 	case !d.holdsLease():

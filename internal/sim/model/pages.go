@@ -57,7 +57,7 @@ func (c *component) hasHealthPage() bool {
 func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	t := c.term
 	if !m.isLed(c) {
-		return m.worksWithoutAgent(c)
+		return m.worksWithoutAgent(c) && !c.hasHealthPage()
 	}
 	if t.former != nil && t.repeatSequence < t.former.replacedBy {
 		return false
