@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/internal/participant"
 )
 
 // holdDown keeps a candidate out of an external election for a while after it
@@ -21,14 +22,14 @@ import (
 // holdDown is safe for concurrent use. Points in time are readings of clock.
 type holdDown struct {
 	clock clock
+	// contact wakes no waiting call, because an answer can't make a hold-down end earlier.
+	contact *participant.Contact
 
 	mu sync.Mutex // guards the fields below
 
 	// duration and staleAfter are copied from the group's health policy.
 	duration   time.Duration
 	staleAfter time.Duration
-	// lastJournalContact is the time of the journal's last response.
-	lastJournalContact time.Duration
 	// replaceableComponents are those that another candidate can take over.
 	replaceableComponents []string
 	// standBack has the components for which an operator wants another leader.
@@ -42,7 +43,7 @@ type holdDown struct {
 }
 
 func newHoldDown(c clock) *holdDown {
-	return &holdDown{clock: c, startedAt: map[string]time.Duration{}, changed: make(chan struct{})}
+	return &holdDown{clock: c, contact: participant.NewContact(c), startedAt: map[string]time.Duration{}, changed: make(chan struct{})}
 }
 
 // update changes fields, and wakes the calls that wait for a change.
@@ -61,16 +62,8 @@ func (h *holdDown) setJournalState(s *client.Standing) {
 		h.duration = time.Duration(s.Policy.Health.HoldDown)
 		h.staleAfter = time.Duration(s.Policy.Health.StaleAfter)
 		h.replaceableComponents, h.standBack = s.Covered, s.StandBack
-		h.lastJournalContact = h.clock()
+		h.contact.Renew()
 	})
-}
-
-// noteJournalContact records that the journal has responded. It doesn't wake
-// waiting calls, because the hold-down can't end earlier for that reason.
-func (h *holdDown) noteJournalContact() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.lastJournalContact = h.clock()
 }
 
 // start starts the hold-down of a component.
@@ -113,7 +106,7 @@ func (h *holdDown) remaining(component string) (remaining time.Duration, changed
 	if isHeldDown && slices.Contains(h.replaceableComponents, component) {
 		// While health checks fail, the hold-down ends only if the journal has
 		// been unreachable for staleAfter.
-		remaining = h.lastJournalContact + h.staleAfter - h.clock()
+		remaining = h.contact.OrdersLast(h.staleAfter)
 		if !h.checksFail {
 			remaining = min(remaining, startedAt+h.duration-h.clock())
 		}
@@ -123,7 +116,7 @@ func (h *holdDown) remaining(component string) (remaining time.Duration, changed
 		delete(h.startedAt, component)
 	}
 	if h.standBack[component] != "" {
-		remaining = h.lastJournalContact + h.staleAfter - h.clock()
+		remaining = h.contact.OrdersLast(h.staleAfter)
 	}
 	return remaining, h.changed
 }

@@ -15,15 +15,13 @@ import (
 // Managed terms end, since the restored journal may grant their components to
 // others. An external leadership goes on, and is reported again.
 func (c *candidate) forgetJournal(cause error) {
-	c.logger.Warn("the journal was restored from a backup or lost; the candidate joins again",
-		"error", cause)
 	if s := &c.journalState; c.cfg.isManaged() && s.Joined && len(s.Terms) < len(c.cfg.Components) {
 		c.lostLease = time.Duration(s.Policy.Lease.Duration)
 	}
 	c.journalState = client.Standing{}
 	c.joinSequence = 0
 	c.lease.endAllEpochs()
-	c.health.noteOutage()
+	c.health.noteRestore()
 
 	for session, t := range c.terms {
 		t.predatesRestore = t.grantSequence != 0
