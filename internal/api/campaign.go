@@ -46,6 +46,7 @@ type LockReport struct {
 	Reason    string        `json:"reason,omitzero"` // why it has let go of its last session; empty means lost
 	Job       bool          `json:"job,omitzero"`    // the lock is free between two runs
 	Unhealthy string        `json:"unhealthy,omitzero"`
+	Unchecked bool          `json:"unchecked,omitzero"` // without Unhealthy: its health is not known, so the journal's stands
 	WaitMs    int64         `json:"waitMs,omitzero"`
 }
 
@@ -69,7 +70,14 @@ type LockResult struct {
 	Reason       string          `json:"reason,omitzero"` // for an order, or why the request has not counted
 	Warning      string          `json:"warning,omitzero"`
 	Cursor       string          `json:"cursor"`
+
+	// These are for an elector that can only be taken out of its election, and let back in.
+	HeldBack string `json:"heldBack,omitzero"` // what keeps the caller out even if it is healthy
+	Needed   bool   `json:"needed,omitzero"`   // it is unhealthy or held back, but must contend
 }
+
+// HeldBackUnknown is [LockResult.HeldBack] for a caller that has not joined. The package view has the other values.
+const HeldBackUnknown = "unknown"
 
 // LocksReport is the request of a candidate that contends for several locks of a group.
 type LocksReport struct {

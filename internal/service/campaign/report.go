@@ -30,6 +30,7 @@ type report struct {
 	// The first lock of a request speaks for the process. On the route locks it has all of the request's components, sorted.
 	isFirst    bool
 	components []string
+	isAlone    bool // the request is one to the route lock
 }
 
 // reports has the locks of one request. They share a membership and a heartbeat, so the request counts for all or for none.
@@ -50,6 +51,7 @@ func (r *report) facts() *lockFacts {
 // ReportLock answers a request whose [api.LockReport.Campaign] has passed [Election.Check].
 func (e Election) ReportLock(ctx context.Context, request *api.LockReport) (*api.LockResult, error) {
 	r := e.newReport(request)
+	r.isAlone = true
 	if err := r.parse(); err != nil {
 		return nil, Invalid(err)
 	}
@@ -81,7 +83,7 @@ func (all reports) reconcile(ctx context.Context) error {
 		return err
 	}
 	// Health goes first, for rule UnfitGrant. But it would revive a silent second holder that has let go.
-	if first.isNewest && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
+	if first.isNewest && !first.isUnchecked() && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
 		first.reportHealth(ctx, first.heartbeatInterval())
 	}
 	for _, r := range all {
@@ -94,6 +96,8 @@ func (all reports) reconcile(ctx context.Context) error {
 	}
 	return all.awaitNews(ctx)
 }
+
+func (r *report) isUnchecked() bool { return r.request.Unchecked && r.Unhealthy == "" }
 
 func (all reports) some(holds func(*lockFacts) bool) bool {
 	return slices.ContainsFunc(all, func(r *report) bool { return holds(r.facts()) })

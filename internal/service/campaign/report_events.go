@@ -22,7 +22,11 @@ func (r *report) submit(ctx context.Context, data journal.Data) error {
 func (r *report) join(ctx context.Context) error {
 	// A new group may turn out to be managed. A health run creates it without a candidate that could be elected.
 	if !r.hasGroup {
-		if err := r.submit(ctx, r.healthRun()); err != nil {
+		run := r.healthRun()
+		if r.isUnchecked() {
+			run.Incarnation += returnMark // which never joins, so the run counts for nobody
+		}
+		if err := r.submit(ctx, run); err != nil {
 			return err
 		}
 	}
