@@ -19,6 +19,9 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/participant"
+	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/view"
 )
 
 // lockClient is a client of journald's HTTP API.
@@ -27,8 +30,8 @@ type lockClient interface {
 	Resign(ctx context.Context, component string, resignation *api.Resignation) error
 }
 
-// roleReporter asks a program for its role, and reports each answer on the route lock. It runs the
-// loop of docs/guides/report-a-lock.md, and needs to abandon no request, since only the next answer can be news.
+// roleReporter asks a program for its role once in each period, and reports the last answer on the route lock as often as journald
+// wants. It runs the loop of docs/guides/report-a-lock.md, and needs to abandon no request, since only the next answer can be news.
 //
 // It speaks for the program and not for itself. So it does not resign
 // for a leader, and after its start it goes on with the incarnation and the session that the journal has.
@@ -36,32 +39,31 @@ type roleReporter struct {
 	*Agent
 	client    lockClient
 	component string
-	standing  atomic.Pointer[client.Standing]
-	checks    roleChecks
+	standing  atomic.Pointer[client.Standing] // nil before the first
+	checks    *participant.Checks
+	contact   *participant.Contact
 	hooks     roleHooks
 
 	report     api.LockReport // the last one, with the cursor for the next
+	result     api.LockResult // journald's last answer about the report's session
+	isJoined   bool           // the journal has had this incarnation
 	role       programRole
 	lastRemark string // in the log
 }
 
+// retryReportAfter is the longest pause after a report that has failed or was left out.
+const retryReportAfter = time.Second
+
 // reportRole is [Agent.Run] for a configuration with the key role.
 func (a *Agent) reportRole(ctx context.Context) error {
-	checks, err := health.New(a.opts.Checks...)
+	runner, err := health.New(a.opts.Checks...)
 	if err != nil {
 		return err
 	}
-	host, err := os.Hostname()
+	r, err := a.newRoleReporter()
 	if err != nil {
-		return fmt.Errorf("read the name of the host: %w", err)
+		return err
 	}
-	lock, isHTTP := a.opts.Client.(lockClient)
-	if !isHTTP {
-		return errors.New("role needs the client that client.Open returns for an HTTP URL")
-	}
-	r := &roleReporter{Agent: a, client: lock, component: a.opts.Components[0], hooks: roleHooks{Agent: a}}
-	r.checks.byName = map[string]checkState{}
-	r.report = api.LockReport{Candidate: a.opts.Name, Address: a.opts.Address, Host: cmp.Or(os.Getenv("NODE_NAME"), host)}
 
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
@@ -70,14 +72,10 @@ func (a *Agent) reportRole(ctx context.Context) error {
 	defer fail(nil)
 	hasStanding := make(chan struct{})
 	tasks.Go(func() { fail(r.followStanding(running, hasStanding)) })
-	select {
-	case <-hasStanding:
-		tasks.Go(func() {
-			checks.Run(running, func(run health.Result) { r.checks.add(run, &r.standing.Load().Policy.Health) })
-		})
+	if r.awaitStanding(running, hasStanding) {
+		tasks.Go(func() { runner.Run(running, func(run health.Result) { r.checks.Add(run) }) })
 		r.resume()
 		fail(r.loop(running))
-	case <-running.Done():
 	}
 	if ctx.Err() == nil {
 		return context.Cause(running)
@@ -86,15 +84,58 @@ func (a *Agent) reportRole(ctx context.Context) error {
 	return nil
 }
 
-// followStanding keeps the group's policy up to date, and closes first once it is known. A managed
+func (a *Agent) newRoleReporter() (*roleReporter, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return nil, fmt.Errorf("read the name of the host: %w", err)
+	}
+	lock, isHTTP := a.opts.Client.(lockClient)
+	if !isHTTP {
+		return nil, errors.New("role needs the client that client.Open returns for an HTTP URL")
+	}
+	component, start := a.opts.Components[0], time.Now()
+	return &roleReporter{
+		Agent: a, client: lock, component: component,
+		checks:  participant.NewChecks(a.opts.Checks, a.logger),
+		contact: participant.NewContact(func() time.Duration { return time.Since(start) }),
+		hooks:   roleHooks{Agent: a, component: component},
+		report:  api.LockReport{Candidate: a.opts.Name, Address: a.opts.Address, Host: cmp.Or(os.Getenv("NODE_NAME"), host)},
+	}, nil
+}
+
+// followStanding keeps the standing up to date, and closes first once there is one. A managed
 // group does not end the agent, since its reports keep journald from electing beside the program.
 func (r *roleReporter) followStanding(ctx context.Context, first chan<- struct{}) error {
-	return r.opts.Client.Follow(ctx, r.opts.Name, func(s client.Standing) error {
-		if r.standing.Swap(&s) == nil {
-			close(first)
+	return participant.Follower{
+		Apply: func(s client.Standing) error {
+			r.checks.Follow(&s)
+			if r.standing.Swap(&s) == nil {
+				r.contact.Renew()
+				close(first)
+			}
+			return nil
+		},
+		Forget: func(error) { // each report states all that the journal may lack
+			if s := r.standing.Load(); s != nil {
+				r.standing.Store(&client.Standing{Policy: s.Policy})
+			}
+		},
+	}.Run(ctx, r.opts.Client, r.opts.Name, r.logger)
+}
+
+// awaitStanding returns false if ctx ends first. The last agent may have left the program out of
+// the election. Without a standing the group's staleAfter is not known, so the default limits that.
+func (r *roleReporter) awaitStanding(ctx context.Context, hasStanding <-chan struct{}) bool {
+	for ordersEnd := time.After(r.contact.OrdersLast(time.Duration(policy.Default().Health.StaleAfter))); ; {
+		select {
+		case <-ordersEnd:
+			r.hooks.letIn(ctx)
+		case <-hasStanding:
+			return true
+		case <-ctx.Done():
+			return false
 		}
-		return nil
-	})
+	}
 }
 
 // resume takes up the incarnation and the term that the last agent of this program has left. A
@@ -106,33 +147,44 @@ func (r *roleReporter) resume() {
 		r.report.Incarnation = mark + uuid.NewString()
 		return
 	}
-	r.report.Incarnation = withoutCount(s.Incarnation)
-	for _, t := range s.Terms {
-		if t.Component == r.component && !t.Released {
-			r.report.Session = withoutCount(t.Session)
-		}
+	r.report.Incarnation, r.isJoined = withoutCount(s.Incarnation), true
+	if t := r.openTerm(); t != nil {
+		r.report.Session, r.hooks.mayBeOut = withoutCount(t.Session), true
 	}
 }
 
+// openTerm returns the program's term in the journal, or nil.
+func (r *roleReporter) openTerm() *client.Term {
+	for _, t := range r.standing.Load().Terms {
+		if t.Component == r.component && !t.Released {
+			return &t
+		}
+	}
+	return nil
+}
+
 func (r *roleReporter) loop(ctx context.Context) error {
-	for {
-		next := time.Now().Add(r.opts.role.period)
-		answer := r.opts.role.run(ctx)
+	var answer roleAnswer
+	for nextQuestion := time.Now(); ; {
+		if !time.Now().Before(nextQuestion) || (answer.role == roleLeader && !r.isSteadyLeader()) {
+			nextQuestion = time.Now().Add(r.opts.role.period)
+			answer = r.opts.role.run(ctx)
+		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if r.logRole(&answer); r.prepareReport(&answer) {
-			pause, err := r.send(ctx, time.Until(next))
-			if err != nil {
-				return err
-			}
-			if due := time.Now().Add(pause); due.Before(next) {
-				next = due
-			}
+		r.logRole(&answer)
+		pause, err := r.passOn(ctx, &answer, time.Until(nextQuestion))
+		if err != nil {
+			return err
 		}
-		sleep.For(ctx, time.Until(next))
+		sleep.For(ctx, min(pause, time.Until(nextQuestion)))
 	}
 }
+
+// isSteadyLeader reports whether an old yes may be repeated. If the journal has another leader or
+// awaits a handover, it could displace the successor or raise TwoHolders, so the program is asked again.
+func (r *roleReporter) isSteadyLeader() bool { return r.result.Epoch != 0 && !r.result.StepDown }
 
 func (r *roleReporter) logRole(a *roleAnswer) {
 	switch {
@@ -147,51 +199,85 @@ func (r *roleReporter) logRole(a *roleAnswer) {
 	r.role = a.role
 }
 
-// prepareReport returns false if there is nothing to vouch for.
-func (r *roleReporter) prepareReport(a *roleAnswer) bool {
-	report := &r.report
+// passOn tells journald the program's last answer and its health, and follows the
+// orders. It returns the longest pause before the next report, and an error if a retry is futile.
+func (r *roleReporter) passOn(ctx context.Context, a *roleAnswer, wait time.Duration) (pause time.Duration, _ error) {
+	r.noteRole(a)
+	leads := r.report.Session != ""
+	checks := r.checks.Summary(leads)
+	if r.report.Unhealthy = checks.Fault; a.err != nil && !leads {
+		r.report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
+	}
+	r.report.Unchecked = !checks.Passes && r.report.Unhealthy == ""
+
 	switch {
-	case a.role == roleUnknown && report.Session != "":
-		return false // a report with the session would vouch for it, and one without would end its term
+	case leads && a.role == roleUnknown:
+		return r.passOnUnknownLeader(ctx, checks, wait)
+	case !leads && !r.isJoined && r.report.Unchecked:
+		return checkAgainAfter, nil // it would pass for a standby without checks, which a transfer accepts
+	}
+	return r.send(ctx, checks, wait)
+}
+
+// checkAgainAfter is the pause of a new standby that waits for its checks.
+const checkAgainAfter = 100 * time.Millisecond
+
+// noteRole begins or ends the report's session. A role that is not known does neither.
+func (r *roleReporter) noteRole(a *roleAnswer) {
+	switch report := &r.report; {
 	case a.role == roleLeader:
 		if report.Session == "" || (report.Lock != nil && report.Lock.Revision != a.lock.Revision) {
-			report.Session = uuid.NewString()
+			report.Session, r.result = uuid.NewString(), api.LockResult{}
 		}
 		report.Lock, report.Reason = a.lock, ""
-	case report.Session != "":
+	case a.role != roleUnknown && report.Session != "":
 		if report.Session, report.Lock = "", nil; a.role == roleStandby {
 			report.Reason = "released"
 		}
 	}
-
-	report.Unhealthy = r.checks.fault(a.role == roleLeader)
-	if a.err != nil {
-		report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
-	}
-	return true
 }
 
-// send sends the report and follows its orders. It returns the longest pause before the next, and an error if a retry is futile.
-func (r *roleReporter) send(ctx context.Context, wait time.Duration) (pause time.Duration, _ error) {
-	r.report.WaitMs = max(wait, 0).Milliseconds()
+// passOnUnknownLeader is passOn while a leader's role is not known. A report with the session would vouch for it, and one
+// without would end its term. So only failing checks are reported, which page in place of the silence, and only
+// while the journal has the term. Otherwise the orders come from the standing, since onYield may not need the program.
+func (r *roleReporter) passOnUnknownLeader(ctx context.Context, checks participant.Summary, wait time.Duration) (time.Duration, error) {
+	t := r.openTerm()
+	if t != nil && checks.Fault != "" {
+		return r.send(ctx, checks, wait)
+	}
+	orders := api.LockResult{HeldBack: api.HeldBackUnknown}
+	if t != nil {
+		if orders.Epoch = t.Epoch; t.Yield != nil {
+			orders.StepDown, orders.Successor, orders.Reason = true, t.Yield.To, "it must yield: "+t.Yield.Reason
+		}
+	}
+	r.contact.Renew() // journald owes no answer
+	r.hooks.follow(ctx, r.report.Session, checks.Passes, &orders)
+	return retryReportAfter, nil
+}
+
+func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wait time.Duration) (pause time.Duration, _ error) {
+	r.report.WaitMs = (max(wait, 0) + time.Millisecond - 1).Milliseconds()
 	r.report.Serial = max(r.report.Serial+1, uint64(time.Now().UnixMilli())) //nolint:gosec // it also rises from one agent to the next
-	answer, err := r.client.ReportLock(ctx, r.component, &r.report)
-	switch {
-	case ctx.Err() != nil:
-		return 0, context.Cause(ctx)
-	case client.IsPermanent(err):
+	answer, failure := r.client.ReportLock(ctx, r.component, &r.report)
+	if err := r.contact.Note(ctx, failure); err != nil {
 		return 0, err
-	case err != nil:
-		r.remark("journald has not taken the report, so it may show an outdated leader: " + err.Error())
-		r.hooks.follow(ctx, r.component, &r.report, &api.LockResult{StepDown: r.hooks.isYielding(r.report.Session)})
-		return time.Duration(r.standing.Load().Policy.Lease.RenewEvery), nil //nolint:nilerr // the next report is the retry
-	case answer.Doubted:
+	}
+	if failure != nil {
+		r.remark("journald has not taken the report, so it may show an outdated leader: " + failure.Error())
+		if r.contact.OrdersLast(time.Duration(r.standing.Load().Policy.Health.StaleAfter)) <= 0 {
+			r.hooks.letIn(ctx)
+		}
+		return retryReportAfter, nil
+	}
+
+	if answer.Doubted {
 		r.remark("another program also says that it leads: " + answer.Reason)
-	default:
+	} else {
 		r.remark(answer.Warning)
 	}
-	r.report.Cursor = answer.Cursor
-	r.hooks.follow(ctx, r.component, &r.report, answer)
+	r.report.Cursor, r.result, r.isJoined = answer.Cursor, *answer, true
+	r.hooks.follow(ctx, r.report.Session, checks.Passes, answer)
 	return time.Duration(answer.AskAgainInMs) * time.Millisecond, nil
 }
 
@@ -204,8 +290,9 @@ func (r *roleReporter) remark(problem string) {
 }
 
 // resignIfStandby is called when the agent stops. Without it, a standby would be offered the lead until it has missed its reports.
+// One that cools down is offered nothing, and stays, since its cooldown would end with its incarnation.
 func (r *roleReporter) resignIfStandby(ctx context.Context) {
-	if r.report.Session != "" || r.report.Cursor == "" {
+	if r.report.Session != "" || r.report.Cursor == "" || r.result.HeldBack == view.HeldByCooldown {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.opts.StopWithin)

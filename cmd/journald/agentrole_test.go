@@ -14,12 +14,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/cmd/journald/internal/query"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/view"
 )
@@ -31,35 +33,54 @@ type electing struct {
 	server     *httptest.Server
 	stopAgent  func()
 
-	mu    sync.Mutex
-	role  string // "leads REVISION", "stands by", "hangs" or "fails"
-	ill   bool
-	hooks []string
+	mu        sync.Mutex
+	role      string // "leads REVISION", "stands by", "hangs" or "fails"
+	ill       bool
+	checkTime time.Duration // that the check disk takes
+	hooks     []string
+	hooksFail bool
+	questions int
 }
 
-func (r *registry) electing(name, role string) *electing {
+const (
+	withRole    = `role: {kind: http, revision: 'leads (\d+)', settings: {url: "URL/role", contains: leads}},`
+	withoutRole = "probe: {off: true},"
+)
+
+func (r *registry) electing(name, role string) *electing { return r.electingWith(withRole, name, role) }
+
+// electingWith adds keys to the agent's file.
+func (r *registry) electingWith(keys, name, role string) *electing {
 	p := &electing{registry: r, name: name, role: role, file: filepath.Join(r.t.TempDir(), "agent.yaml")}
 	p.server = virtual.HTTPServer(r.t, p)
-	require.NoError(r.t, os.WriteFile(p.file, fmt.Appendf(nil, `
-{group: shop, components: [web], candidate: %s, address: "%[1]s:80",
- role: {kind: http, revision: 'leads (\d+)', settings: {url: "%s/role", contains: leads}},
- checks: [{name: disk, kind: http, period: 10s, settings: {url: "%[2]s/health"}}],
- hooks: {onYield: {http: {url: "%[2]s/onYield"}}, onFit: {http: {url: "%[2]s/onFit"}}}}`, name, p.server.URL), 0o600))
+	text := fmt.Sprintf(`
+{group: shop, components: [web], candidate: %s, address: "%[1]s:80", %s
+ checks: [{name: net, kind: http, period: 3s, settings: {url: "URL/net"}},
+          {name: disk, kind: http, period: 10s, deadline: 8s, settings: {url: "URL/health"}}],
+ hooks: {onYield: {http: {url: "URL/onYield"}}, onFit: {http: {url: "URL/onFit"}}}}`, name, keys)
+	require.NoError(r.t, os.WriteFile(p.file, []byte(strings.ReplaceAll(text, "URL", p.server.URL)), 0o600))
 	p.startAgent()
 	return p
 }
 
 func (p *electing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
-	role, ill := p.role, p.ill
+	role, ill, checkTime, hooksFail, path := p.role, p.ill, p.checkTime, p.hooksFail, r.URL.Path[1:]
 	if r.Method == http.MethodPost {
-		p.hooks = append(p.hooks, r.URL.Path[1:])
+		p.hooks = append(p.hooks, path)
+	} else if path == "role" {
+		p.questions++
 	}
 	p.mu.Unlock()
 	switch {
+	case path == "health":
+		if sleep.For(r.Context(), checkTime); ill {
+			w.WriteHeader(http.StatusInsufficientStorage)
+		}
+	case path != "role" && (path == "net" || !hooksFail):
 	case role == "hangs":
 		<-r.Context().Done()
-	case role == "fails", r.URL.Path == "/health" && ill:
+	case role == "fails", path != "role":
 		w.WriteHeader(http.StatusInternalServerError)
 	default:
 		_, _ = io.WriteString(w, role) // the agent tells if it gets nothing
@@ -195,13 +216,32 @@ func TestAgentReportsARole(t *testing.T) {
 			r.play("wait 80s")
 			require.Equal(t, "onYield onFit", a.calledHooks())
 		},
-		"an unhealthy program that has yielded remains the last resort": func(t *testing.T, r *registry, a, b *electing) {
-			a.change(func() { a.ill = true })
-			r.play("wait 40s")
+		"a hung leader whose checks fail is asked to yield, and pages with their error": func(t *testing.T, r *registry, a, _ *electing) {
+			a.change(func() { a.role, a.ill = "hangs", true })
+			r.play("wait 50s")
+			require.Equal(t, "onYield", a.calledHooks())
+			r.play("wait 60s")
+			requireExit(t, r.try("alice check"), query.CheckCritical, "507 Insufficient Storage")
+		},
+		"a hung leader follows a transfer, which ends no page": func(t *testing.T, r *registry, a, _ *electing) {
+			a.says("hangs")
+			r.play("wait 100s")
+			r.try("alice transfer shop/web --to b --reason test")
+			r.play("wait 7s")
+			require.Equal(t, "onYield", a.calledHooks())
+			require.Contains(t, r.alerts("shop", "web"), "LeaderSilent")
+		},
+		"a long period is kept, and its old answer displaces nobody": func(t *testing.T, r *registry, a, b *electing) {
+			c := r.electingWith(strings.Replace(withRole, "kind: http,", "kind: http, period: 30s,", 1), "c", "leads 2")
 			a.says("stands by")
-			b.says("leads 2")
-			r.play("wait 5s")
-			require.Equal(t, "onYield onFit", a.calledHooks())
+			r.play("wait 10s")
+			c.change(func() { c.questions = 0 })
+			r.play("wait 300s; alice check")
+			c.change(func() { require.Equal(t, 10, c.questions) })
+			c.says("stands by")
+			b.says("leads 3")
+			r.play("wait 15s")
+			r.shows("a c b: led")
 		},
 		"a former leader does not displace its successor": func(t *testing.T, r *registry, _, b *electing) {
 			b.says("leads 2")
