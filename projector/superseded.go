@@ -36,7 +36,7 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 		return nil
 	}
 	g, component := c.view.Group(r.Event.Group), c.view.Component(r.Event.Group, r.Event.Component)
-	if component == nil || g.Policy.Election == policy.Managed || component.FromObserver() || component.IsSilent() {
+	if component == nil || g.Policy.Election == policy.Managed || component.FromObserver() || component.LacksSigns() {
 		return nil
 	}
 	t := component.Term

@@ -14,7 +14,17 @@ const workloadReadWithin = 15 * time.Second
 // pageSilentLeader keeps the page for a wanted leader whose signs of life have stopped.
 func (d *decider) pageSilentLeader() {
 	c := d.component
-	if d.keepPage(alertLeaderSilent) || !d.isLeaderSilent() || !d.isWanted() || (c.lossPage() != nil && c.IsSilent()) {
+	if d.keepPage(alertLeaderSilent) {
+		return
+	}
+	if d.isUnvouchedTooLong() && d.isWanted() {
+		d.decidedEvents = []journal.Data{&journal.Alert{
+			Name: alertLeaderSilent, Reason: d.describeUnvouchedLeader(), Proven: c.Term.Unvouched().Since,
+		}}
+		d.causeSequences = []uint64{c.Epoch}
+		return
+	}
+	if !d.isLeaderSilent() || !d.isWanted() || (c.lossPage() != nil && c.IsSilent()) {
 		return
 	}
 	// A note is never void, so that of a replaced instance may land while this one hears the leader.
@@ -83,4 +93,20 @@ func (d *decider) updateAgentAlert(name string) {
 		}
 		return leader.Name + "'s agent has been silent since " + formatTime(since)
 	})
+}
+
+// isUnvouchedTooLong reports whether the page LeaderSilent is due, although the agent may still be heard.
+func (d *decider) isUnvouchedTooLong() bool {
+	g, c := d.group, d.component
+	return g.isLed(c) && c.lossPage() == nil && d.isPageDue(c.Term.Unvouched().Since) && !g.isSeenInLock(c)
+}
+
+func (d *decider) describeUnvouchedLeader() string {
+	t := d.component.Term
+	text := fmt.Sprintf("%s is not known to have led since %s: %s",
+		t.Candidate, formatTime(t.Unvouched().Since), truncate(t.Unvouched().Reason))
+	if k := d.group.Candidates[t.Candidate]; k != nil && k.lastHealthRunFailed {
+		text += "; " + truncate(k.failedCheckText())
+	}
+	return text + "; " + d.nextSteps()
 }

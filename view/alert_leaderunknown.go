@@ -31,7 +31,8 @@ func (d *decider) describeUnknownLeader() string {
 // isProofOwed reports whether the leader of this component alone is unknown, and that is a case for rule LeaderUnknown.
 // A leader from a backup is none, since it owes only the signs of life that it has promised.
 func (g *Group) isProofOwed(c *Component) bool {
-	return c.OpenInterruption() != nil && !g.UnobservedSince(c).IsZero() && !c.IsSilent() && (!c.IsFromBackup() || !c.LeaderlessSince.IsZero())
+	return c.OpenInterruption() != nil && !g.UnobservedSince(c).IsZero() && !c.LacksSigns() &&
+		(!c.IsFromBackup() || !c.LeaderlessSince.IsZero())
 }
 
 // pageBlindObserver has one page for all elections of a group that are out of sight. It ends once each is led or has its own.
@@ -116,7 +117,7 @@ func (g *Group) hasObservedElection() bool {
 func (d *decider) updateUnknownLeaderAlert() {
 	var reason string
 	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
-	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.IsSilent() && d.hasStayedUnknown(i.Since) {
+	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.LacksSigns() && d.hasStayedUnknown(i.Since) {
 		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason + "; " + d.nextSteps()
 	}
 	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {

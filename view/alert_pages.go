@@ -65,7 +65,7 @@ func (d *decider) isGivenUp() bool {
 func (d *decider) hasRecovered(raised uint64) bool {
 	g, c, t := d.group, d.component, d.component.Term
 	switch {
-	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent():
+	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent(), t.Unvouched().Reason != "":
 		return false
 	case t != nil && g.HolderLeft(t) != 0 && c.healthPage() != nil && g.has(feature.UncuredLeaders): // nobody runs its checks
 		return false
@@ -113,6 +113,8 @@ func (d *decider) describePage() string {
 	switch gap, looping := d.outageSince(); {
 	case g.isProofOwed(c):
 		return d.describeUnknownLeader()
+	case isLed && t.Unvouched().Reason != "":
+		return d.describeUnvouchedLeader()
 	case c.IsSilent() && t != nil:
 		return d.describeSilentLeader(c.OpenInterruption().Since)
 	case !g.UnobservedSince(c).IsZero():

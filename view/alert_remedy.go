@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
@@ -26,6 +27,9 @@ func suggest(command string, names ...string) string {
 
 // nextSteps is for a page whose cause lies outside journald.
 func (d *decider) nextSteps() string {
+	if text := d.describeLowerRole(); text != "" {
+		return text
+	}
 	text := fmt.Sprintf("see %s, or run %s if it is retired",
 		suggest("journald why", d.subject()), suggest("journald forget --reason TEXT", d.subject()))
 	if d.component.FromObserver() {
@@ -106,4 +110,19 @@ func listNames(names []string) string {
 		return truncate(strings.Join(names, ", "))
 	}
 	return fmt.Sprint(listNames(names[:maxShortListLength]), " and ", len(names)-maxShortListLength, " more")
+}
+
+// describeLowerRole tells of a program that says that it leads, and is not believed for its revision. It returns "" if there is none.
+func (d *decider) describeLowerRole() string {
+	c, since := d.component, d.now.Add(-time.Duration(d.group.Policy.Health.StaleAfter))
+	n := c.Evidence.find(func(n *claim) bool {
+		return d.group.IsRole(&n.Lock) && n.isRefusedAfter(since) && c.hasSeenHigherRevision(&n.Lock)
+	})
+	if n == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s says that it leads at revision %d, but %s has led at revision %d, so its data may be outdated; "+
+		"run %s only if the store of revision %[4]d was rebuilt or is given up",
+		n.Candidate, n.Lock.Revision, c.HighestHolder(&n.Lock), c.knownLock(&n.Lock).Revision,
+		suggest("journald forget --reason TEXT", d.subject()))
 }

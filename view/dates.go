@@ -120,6 +120,10 @@ func (w dateWalk) term(t *Term) {
 		w.in("Notes.RecordedAt").time(&n.RecordedAt)
 		w.in("Notes.UnfitSince").time(&n.UnfitSince)
 		w.in("Notes.RestartedAt").time(&n.RestartedAt)
+		if n.Unvouched != nil {
+			w.in("Notes.Unvouched.Since").time(&n.Unvouched.Since)
+			w.in("Notes.Unvouched.SaidAt").time(&n.Unvouched.SaidAt)
+		}
 		if n.Former != nil {
 			w.in("Notes.Former.Reported").time(&n.Former.Reported)
 		}

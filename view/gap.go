@@ -80,6 +80,8 @@ type TermNotes struct {
 	IsRepeated bool   `json:"repeated,omitzero"`
 	// SilencedBy is the sequence of the record that has found the holder silent, until it is heard again.
 	SilencedBy uint64 `json:"silencedBy,omitzero"`
+	// Unvouched is set while the holder's agent can't tell whether it leads.
+	Unvouched *Unvouched `json:"unvouched,omitzero"`
 	// Former is set while the term is not that of the holder's newest process (rule Restart).
 	Former *formerProcess `json:"former,omitzero"`
 	// RestartedAt is the join of the holder's newest process, if that came while it was kept in bad health.
@@ -165,7 +167,9 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	}
 	at = minTime(maxTime(at, maxTime(t.Since, t.Began.timeOrZero())), f.view.time).UTC()
 	t.Stopped = timestampOf(at)
-	c.endSilence(at)
+	if c.endSilence(at); t.Notes != nil {
+		t.Notes.Unvouched = nil
+	}
 	if c.LeaderlessSince.IsZero() {
 		c.LeaderlessSince = at
 	}
@@ -400,7 +404,7 @@ func (f *recordApplier) endElection() {
 func (f *recordApplier) markEnded(c *Component, at time.Time) {
 	c.mutableHandover().EndedAt = at
 	f.view.queue.add(f.group, nil) // nobody misses its candidates any more
-	if c.Term != nil && c.IsSilent() && f.group.has(feature.Availability) {
+	if c.Term != nil && c.LacksSigns() && f.group.has(feature.Availability) {
 		f.markOvertaken(c) // or a reinstall would find the dead leader still in office
 	}
 	if i := c.OpenInterruption(); i != nil {

@@ -75,8 +75,9 @@ func (f *recordApplier) beginTerm(d *journal.Grant, observed bool, origin termOr
 	c := f.component
 	switch {
 	case f.continuesHolding(d, observed):
+		c.vouch(f.view.time)
 		f.renameTerm(d)
-	case c.IsSilent():
+	case c.IsSilent(), c.IsUnvouched() && c.Term.Candidate != d.Candidate:
 		f.replaceSilentLeader(d, origin)
 	default:
 		f.supersedeTerm(d.Candidate, origin)
@@ -122,11 +123,8 @@ func (f *recordApplier) applyClaim(d *journal.Grant) judgement {
 	case f.namesObservedHolder(d):
 		return f.applyRuling(d, n, ruling{})
 	case isOpen:
-		if isNews && d.Candidate == c.Term.Candidate {
-			isResumed := f.noteRepeatedGrant(earlier)
-			if f.renewClaim(n, earlier); isResumed {
-				return f.appliedResult() // only an applied record ends a gap
-			}
+		if isNews && d.Candidate == c.Term.Candidate && f.applyRepeatedGrant(n, earlier) {
+			return f.appliedResult() // only an applied record ends a gap
 		}
 		return f.rejectOpenSession()
 	case !isNews, earlier == nil && ended != nil && ended.hadTerm():
@@ -191,6 +189,9 @@ func (f *recordApplier) applyRuling(d *journal.Grant, n *claim, r ruling) judgem
 	if r.isGuess && (isCorrection || origin == originGrant) {
 		origin = originGuess
 	}
+	if f.group.IsRole(&n.Lock) {
+		refusedSince = 0 // its clients were sent elsewhere meanwhile
+	}
 	if refusedSince != 0 {
 		f.occurredAt = minTime(f.occurredAt, maxTime(refusedSince.time(), c.newestClaim().Heard.time()))
 	}
@@ -220,6 +221,18 @@ func (c *Component) isOvertakenBy(n *claim) bool {
 	}
 	open := c.Evidence.claimOf(c.Term.Session)
 	return open != nil && n.hasHigherRevision(open)
+}
+
+// applyRepeatedGrant handles a new report of the open term, and reports whether that ends a gap or an unknown time.
+func (f *recordApplier) applyRepeatedGrant(n, earlier *claim) (isResumed bool) {
+	regular := earlier
+	if f.followOwnRevision(n, earlier) {
+		regular = nil // such a grant promises no further ones
+	}
+	wasUnvouched := f.component.vouch(f.view.time)
+	isResumed = f.noteRepeatedGrant(regular)
+	f.renewClaim(n, earlier)
+	return isResumed || wasUnvouched
 }
 
 // renewClaim notes that the holder of the open term has reported it again.

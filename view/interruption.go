@@ -111,7 +111,7 @@ func (f *recordApplier) applyUnknownLeader(d *journal.Watch) {
 		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 		f.noteContention(c)
 	case open == nil:
-	case d.Until.IsZero() && c.IsSilent(): // it now lasts until the observer knows more
+	case d.Until.IsZero() && c.LacksSigns(): // it now lasts until the observer knows more
 		open.Observer, open.Reason = d.Target, d.Reason
 	case d.Until.IsZero():
 		open.Reason = d.Reason
@@ -222,7 +222,7 @@ func (i *Interruption) subtractFromPeriods(periods []Period) (rest []Period) {
 // component may be missing, or the zero time.
 func (g *Group) lastUnobservedTime(c *Component) (until time.Time) {
 	for _, i := range g.UnobservedPeriods(c) {
-		if i.Observer != silenceObserver { // which hides no term
+		if i.Observer != silenceObserver && i.Observer != agentObserver { // which hide no term
 			until = maxTime(until, i.Until)
 		}
 	}

@@ -183,6 +183,13 @@ func (d *decider) hasMissedHeartbeats(k *Candidate) bool {
 	return (hasSent || k.SendsHeartbeats) && d.liveness.IsUnheard != nil && d.liveness.IsUnheard(h)
 }
 
+// IsReporting reports whether a sender of lock reports has been heard, and has not missed three since.
+func (g *Group) IsReporting(k *Candidate, live *Liveness) bool {
+	h := k.holderKey(g)
+	_, hasSent := live.lastHeartbeat(h)
+	return hasSent && (live.HasMissedReports == nil || !live.HasMissedReports(h))
+}
+
 // isAlive reports whether a candidate keeps up its heartbeats, which are optional
 // in an external election. If its lease has ended, the candidate must also have
 // joined again or reported its health.

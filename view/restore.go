@@ -40,8 +40,10 @@ func (f *recordApplier) endLostTime(verdict Verdict) bool {
 // isNews reports whether an event tells who leads. A join or a health result doesn't, since standbys send them too.
 func (c *Component) isNews(data journal.Data) bool {
 	switch d := data.(type) {
-	case *journal.Grant, *journal.Confirm, *journal.Ready:
+	case *journal.Grant, *journal.Confirm:
 		return true
+	case *journal.Ready:
+		return c.Term.Unvouched().Reason == ""
 	case *journal.Watch:
 		return c.Term != nil && d.Entry != nil && d.Entry.Session == c.Term.Session
 	case *journal.Release, *journal.Revoke, *journal.Withdraw:

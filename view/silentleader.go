@@ -293,7 +293,12 @@ func (f *recordApplier) noteSilent(lastSign time.Time) {
 }
 
 func (c *Component) noteHeard(at time.Time) {
-	if c.endSilence(at); c.Term != nil && c.Term.Notes != nil {
+	if c.Term.Unvouched().Reason == "" {
+		c.endSilence(at)
+	} else if c.IsSilent() { // only its agent is back
+		c.blameAgent()
+	}
+	if c.Term != nil && c.Term.Notes != nil {
 		c.Term.Notes.SilencedBy = 0
 	}
 }
@@ -306,21 +311,28 @@ func (d *decider) hasLeaseRunOut() bool {
 
 // beginSilence makes the leader of a component unknown from a time on, unless it is already.
 func (g *Group) beginSilence(c *Component, since time.Time) {
-	if !g.isLed(c) || c.OpenInterruption() != nil {
-		return
+	switch i := c.OpenInterruption(); {
+	case !g.isLed(c):
+	case i == nil:
+		c.beginInterruption(silenceObserver, since, c.Term.Candidate+hasBeenSilent)
+	case c.IsUnvouched():
+		i.Observer, i.Reason = silenceObserver, c.Term.Candidate+hasBeenSilent
 	}
+}
+
+func (c *Component) beginInterruption(observer string, since time.Time, reason string) {
 	h := c.mutableHandover()
 	if n := len(h.Interruptions); n > 0 {
 		since = maxTime(since, h.Interruptions[n-1].Until)
 	}
-	i := Interruption{Observer: silenceObserver, Since: maxTime(since, c.Term.Since).UTC(), Reason: c.Term.Candidate + hasBeenSilent}
+	i := Interruption{Observer: observer, Since: maxTime(since, c.Term.Since).UTC(), Reason: reason}
 	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 }
 
-// endSilence ends the unknown time of a silent leader, if there is one. Nothing is left of it
+// endSilence ends the unknown time of a silent or unvouched leader, if there is one. Nothing is left of it
 // if the leader turns out to have stopped at its last sign.
 func (c *Component) endSilence(at time.Time) {
-	if !c.IsSilent() {
+	if !c.LacksSigns() {
 		return
 	}
 	if i := c.OpenInterruption(); at.Sub(i.Since) > clockTolerance/2 {

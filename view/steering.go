@@ -27,7 +27,7 @@ func (s *Steering) ChangesAt() time.Time { return s.changesAt }
 // mayWaitForAnother reports whether a component has a working leader, or has not been without one for long.
 func (s *Steering) mayWaitForAnother(c *Component) bool {
 	// A silent leader may be dead, so the time in which the leader is not known counts too.
-	since := earliest(s.group.DownSince(c), s.group.UnobservedSince(c))
+	since := earliest(s.group.DownSince(c), s.group.OutOfSightSince(c))
 	if since.IsZero() || c.HasEnded() {
 		return true
 	}

@@ -96,7 +96,7 @@ func (k *contest) decide() ruling {
 		n.Insists = k.persistsSince()
 	}
 	for i := range grounds {
-		if g := &grounds[i]; g.overrules == order && g.holds(k, g.wait) {
+		if g := &grounds[i]; g.overrules == order && g.holds(k, g.wait) && (order != olderClaim || k.mayFall()) {
 			return ruling{isGuess: true, hasFallen: order == olderClaim}
 		}
 	}

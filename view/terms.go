@@ -393,7 +393,7 @@ func (f *recordApplier) applyReadiness(d *journal.Ready) judgement {
 	result := f.requireOpenSession(d.Session)
 	if result.Verdict != Applied {
 		f.noteSecondHolder(d)
-	} else if !f.noteTwin(d) {
+	} else if !f.noteTwin(d) && !f.noteUnvouched(d) {
 		f.component.Term.Ready = strconv.FormatBool(d.Ready)
 		f.component.Term.ReadyReason = d.Reason
 		f.applyObservedState(d)
@@ -622,6 +622,9 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 	// stopped (rule SystemStopped).
 	c.Intent.Ended = f.role == journal.RoleProjector
 
+	if d.Ends && journal.AsOrder(d) != nil {
+		f.dropRoleRevisions()
+	}
 	isFinishedJob := c.Intent.Ended && policy.IsTemporary(c.Name)
 	switch {
 	case !d.Ends && c.Term == nil && c.FromObserver() && f.role == journal.RoleObserver:

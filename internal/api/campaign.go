@@ -43,8 +43,9 @@ type LockReport struct {
 	Serial    uint64        `json:"serial,omitzero"`  // rises with each request of the process
 	Session   string        `json:"session,omitzero"` // empty says that it does not hold the lock
 	Lock      *journal.Lock `json:"lock,omitzero"`
-	Reason    string        `json:"reason,omitzero"` // why it has let go of its last session; empty means lost
-	Job       bool          `json:"job,omitzero"`    // the lock is free between two runs
+	Unknown   string        `json:"unknown,omitzero"` // why the sender can't tell whether the session still has the lock
+	Reason    string        `json:"reason,omitzero"`  // why it has let go of its last session; empty means lost
+	Job       bool          `json:"job,omitzero"`     // the lock is free between two runs
 	Unhealthy string        `json:"unhealthy,omitzero"`
 	Unchecked bool          `json:"unchecked,omitzero"` // without Unhealthy: its health is not known, so the journal's stands
 	WaitMs    int64         `json:"waitMs,omitzero"`

@@ -26,6 +26,8 @@ type State struct {
 	OutlivesAgent    bool      // it keeps repeating its grant, although its candidate has left
 	HasMissedReports bool      // it is probably gone, but counts as the leader until the policy's staleAfter has passed
 	LastHeard        time.Time // its last report, if nothing would show its death
+
+	IsBrieflyUnvouched bool // its agent can't vouch for it, but has done so within the time of three reports
 }
 
 // StateOf derives the state of a component.
@@ -51,6 +53,7 @@ func StateOf(g *view.Group, c *view.Component, live view.Liveness, now time.Time
 		!s.HasStopped && !s.HasLeaseExpired && !c.HasEnded() && s.UnknownSince.IsZero()
 	s.OutlivesAgent, s.LastHeard = g.OutlivesAgent(c, now), g.LastHeard(c, live)
 	s.HasMissedReports = live.HasMissedReports != nil && g.IsKnownOnlyByHeartbeats(c) && live.HasMissedReports(g.Reporter(t))
+	s.IsBrieflyUnvouched = c.IsUnvouched() && now.Sub(s.UnknownSince) < 3*time.Duration(g.Policy.Lease.RenewEvery)
 	return s
 }
 

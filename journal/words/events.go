@@ -33,6 +33,9 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Confirm:
 		return Confirmed(d.Candidate, d.Address, isObserved)
 	case *journal.Ready:
+		if reason, isUnknown := d.UnknownRole(); isUnknown {
+			return "the role of " + holder + " is not known" + Because(reason)
+		}
 		if d.Ready {
 			return holder + " is ready" + Because(d.Reason)
 		}

@@ -100,7 +100,7 @@ func (d *redactor) redactText(text string) string {
 // isKeyword reports whether a reason has a meaning for the view, or for the kind of a term's end.
 func isKeyword(word string) bool {
 	return slices.Contains([]string{
-		journal.EndFailed, journal.NotStarted, journal.EndFinished, view.RestoreReason,
+		journal.EndFailed, journal.NotStarted, journal.EndFinished, journal.RoleNotKnown, view.RestoreReason,
 		words.Expired, words.Released, words.Superseded, words.Silent, words.Unfollowed,
 		words.Unhealthy, words.Transfer, words.Balance, words.Excluded,
 		"lost", "yielded", "resigned", "shutdown", "confirm-timeout", "switchover", "still-holds-lock", "two-processes",

@@ -13,7 +13,7 @@ import (
 // addRefusedClaims adds all such claimants, unless somebody is known to lead.
 func (b *answerBuilder) addRefusedClaims() {
 	c := b.component
-	if c.Evidence == nil || (c.Term != nil && !b.hasStopped() && !c.IsSilent()) {
+	if c.Evidence == nil || (c.Term != nil && !b.hasStopped() && !c.LacksSigns()) {
 		return
 	}
 	var names []string
@@ -42,7 +42,10 @@ func (b *answerBuilder) addRefusedClaim(name string) bool {
 			return false
 		}
 		outlook := "It will be believed if it goes on reporting."
-		if claim.HadTerm {
+		if b.group.IsRole(&claim.Lock) {
+			outlook = "Its data may be outdated, so it is believed only while " + c.HighestHolder(&claim.Lock) + " reports as a healthy standby. " +
+				"Run `journald forget` only if the store with the higher revision was rebuilt or is given up."
+		} else if claim.HadTerm {
 			outlook = "A former leader is believed after five minutes of such reports, so restart it if it has lost the lock."
 		}
 		b.addPoint("leader", []citation{{c.Epoch, "it opened the newest term"}},

@@ -62,7 +62,7 @@ func (r *report) checkHolding() error {
 	const rule = "; send session and address while you hold the lock, and otherwise neither session nor lock"
 	missing := func(field string) error { return &journal.FieldError{Field: field, Problem: "is missing" + rule} }
 	switch {
-	case r.request.Session == "" && r.request.Lock == nil:
+	case r.request.Session == "" && r.request.Lock == nil && r.request.Unknown == "":
 		return nil
 	case r.request.Session == "":
 		return missing("session")

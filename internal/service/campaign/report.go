@@ -79,7 +79,13 @@ func (all reports) reconcile(ctx context.Context) error {
 	if err := all.endSilentTerms(ctx); err != nil {
 		return err
 	}
+	if err := first.beginUnknown(ctx); err != nil {
+		return err
+	}
 	if err := all.takeTurn(ctx); err != nil {
+		return err
+	}
+	if err := first.recordVouchingIfNewest(ctx); err != nil {
 		return err
 	}
 	// Health goes first, for rule UnfitGrant. But it would revive a silent second holder that has let go.
@@ -198,13 +204,17 @@ func (r *report) isRecent() bool { return r.last.peeked != 0 && r.cursorAge() < 
 // takeTurn joins if need be, and sets isNewest if the request counts.
 func (all reports) takeTurn(ctx context.Context) error {
 	r := all[0]
+	if r.facts().isUnrecordable() {
+		_, err := r.beat(ctx, noRevision)
+		return err
+	}
 	isRecent := r.isRecent()
 	if r.isMember && isRecent {
 		key, err := r.beat(ctx, r.last.peeked-1)
 		if err == nil && !r.isNewest && key.Incarnation == r.holder && key.Until == 0 && key.Run != 0 && key.Run < r.request.Serial {
 			_, err = r.beat(ctx, key.Revision)
 		}
-		isForgotten := func(f *lockFacts) bool { return f.holds() && f.isForgotten } // a join brings the election back
+		isForgotten := func(f *lockFacts) bool { return f.holds() && f.isForgotten && f.Unknown == "" } // a join brings the election back
 		if err == nil && r.isNewest && (r.hasOtherLocks || all.some(isForgotten)) {
 			return r.join(ctx)
 		}

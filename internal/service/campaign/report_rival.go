@@ -39,7 +39,7 @@ func (r *report) watchRival(ctx context.Context) error {
 		return nil
 	}
 	var beat uint64
-	if r.rival != "" {
+	if r.rival != "" && r.unvouched.Reason == "" { // otherwise its heartbeats are only those of its agent
 		_, err := r.Renew(ctx, alive.Key{Group: r.Group, Candidate: r.rival}, alive.Heartbeat{Incarnation: r.Incarnation}, noRevision)
 		conflict, ok := errors.AsType[*alive.Conflict](err)
 		if !ok {
