@@ -59,7 +59,7 @@ func (p *roleProbe) run(ctx context.Context) roleAnswer {
 	}
 	if match := p.revision.FindStringSubmatch(a.text); match != nil {
 		if revision, err := strconv.ParseUint(match[1], 10, 64); err == nil {
-			a.lock = &journal.Lock{Kind: "role", Revision: revision}
+			a.lock = &journal.Lock{Kind: journal.RoleLock, Revision: revision}
 			return a
 		}
 	}

@@ -51,7 +51,7 @@ type roleReporter struct {
 	lastRemark string // in the log
 }
 
-// retryReportAfter is the longest pause after a report that has failed or was left out.
+// retryReportAfter is the longest pause after a report that has failed.
 const retryReportAfter = time.Second
 
 // reportRole is [Agent.Run] for a configuration with the key role.
@@ -80,6 +80,7 @@ func (a *Agent) reportRole(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return context.Cause(running)
 	}
+	r.askOnceMore(context.WithoutCancel(ctx))
 	r.resignIfStandby(context.WithoutCancel(ctx))
 	return nil
 }
@@ -148,19 +149,11 @@ func (r *roleReporter) resume() {
 		return
 	}
 	r.report.Incarnation, r.isJoined = withoutCount(s.Incarnation), true
-	if t := r.openTerm(); t != nil {
-		r.report.Session, r.hooks.mayBeOut = withoutCount(t.Session), true
-	}
-}
-
-// openTerm returns the program's term in the journal, or nil.
-func (r *roleReporter) openTerm() *client.Term {
-	for _, t := range r.standing.Load().Terms {
+	for _, t := range s.Terms {
 		if t.Component == r.component && !t.Released {
-			return &t
+			r.report.Session, r.hooks.mayBeOut = withoutCount(t.Session), true
 		}
 	}
-	return nil
 }
 
 func (r *roleReporter) loop(ctx context.Context) error {
@@ -202,21 +195,26 @@ func (r *roleReporter) logRole(a *roleAnswer) {
 // passOn tells journald the program's last answer and its health, and follows the
 // orders. It returns the longest pause before the next report, and an error if a retry is futile.
 func (r *roleReporter) passOn(ctx context.Context, a *roleAnswer, wait time.Duration) (pause time.Duration, _ error) {
-	r.noteRole(a)
-	leads := r.report.Session != ""
-	checks := r.checks.Summary(leads)
-	if r.report.Unhealthy = checks.Fault; a.err != nil && !leads {
-		r.report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
-	}
-	r.report.Unchecked = !checks.Passes && r.report.Unhealthy == ""
-
-	switch {
-	case leads && a.role == roleUnknown:
-		return r.passOnUnknownLeader(ctx, checks, wait)
-	case !leads && !r.isJoined && r.report.Unchecked:
+	checks := r.prepareReport(a)
+	if r.report.Session == "" && !r.isJoined && r.report.Unchecked {
 		return checkAgainAfter, nil // it would pass for a standby without checks, which a transfer accepts
 	}
 	return r.send(ctx, checks, wait)
+}
+
+// prepareReport puts an answer of the program into the report, with the state of the checks, which it returns.
+func (r *roleReporter) prepareReport(a *roleAnswer) participant.Summary {
+	r.noteRole(a)
+	report, leads := &r.report, r.report.Session != ""
+	checks := r.checks.Summary(leads)
+	switch report.Unhealthy, report.Unknown = checks.Fault, ""; {
+	case a.err != nil && leads:
+		report.Unknown = errtext.Reason(a.err)
+	case a.err != nil:
+		report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
+	}
+	report.Unchecked = !checks.Passes && report.Unhealthy == ""
+	return checks
 }
 
 // checkAgainAfter is the pause of a new standby that waits for its checks.
@@ -226,7 +224,7 @@ const checkAgainAfter = 100 * time.Millisecond
 func (r *roleReporter) noteRole(a *roleAnswer) {
 	switch report := &r.report; {
 	case a.role == roleLeader:
-		if report.Session == "" || (report.Lock != nil && report.Lock.Revision != a.lock.Revision) {
+		if report.Session == "" || (report.Lock != nil && report.Lock.Revision < a.lock.Revision) {
 			report.Session, r.result = uuid.NewString(), api.LockResult{}
 		}
 		report.Lock, report.Reason = a.lock, ""
@@ -237,29 +235,19 @@ func (r *roleReporter) noteRole(a *roleAnswer) {
 	}
 }
 
-// passOnUnknownLeader is passOn while a leader's role is not known. A report with the session would vouch for it, and one
-// without would end its term. So only failing checks are reported, which page in place of the silence, and only
-// while the journal has the term. Otherwise the orders come from the standing, since onYield may not need the program.
-func (r *roleReporter) passOnUnknownLeader(ctx context.Context, checks participant.Summary, wait time.Duration) (time.Duration, error) {
-	t := r.openTerm()
-	if t != nil && checks.Fault != "" {
-		return r.send(ctx, checks, wait)
+// post sends the report, and lets journald hold the answer back for as long as wait if it has no news.
+func (r *roleReporter) post(ctx context.Context, wait time.Duration) (*api.LockResult, error) {
+	r.report.WaitMs = (max(wait, 0) + time.Millisecond - 1).Milliseconds()
+	r.report.Serial = max(r.report.Serial+1, uint64(time.Now().UnixMilli())) //nolint:gosec // it also rises from one agent to the next
+	answer, err := r.client.ReportLock(ctx, r.component, &r.report)
+	if err == nil {
+		r.report.Cursor, r.result, r.isJoined = answer.Cursor, *answer, true
 	}
-	orders := api.LockResult{HeldBack: api.HeldBackUnknown}
-	if t != nil {
-		if orders.Epoch = t.Epoch; t.Yield != nil {
-			orders.StepDown, orders.Successor, orders.Reason = true, t.Yield.To, "it must yield: "+t.Yield.Reason
-		}
-	}
-	r.contact.Renew() // journald owes no answer
-	r.hooks.follow(ctx, r.report.Session, checks.Passes, &orders)
-	return retryReportAfter, nil
+	return answer, err
 }
 
 func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wait time.Duration) (pause time.Duration, _ error) {
-	r.report.WaitMs = (max(wait, 0) + time.Millisecond - 1).Milliseconds()
-	r.report.Serial = max(r.report.Serial+1, uint64(time.Now().UnixMilli())) //nolint:gosec // it also rises from one agent to the next
-	answer, failure := r.client.ReportLock(ctx, r.component, &r.report)
+	answer, failure := r.post(ctx, wait)
 	if err := r.contact.Note(ctx, failure); err != nil {
 		return 0, err
 	}
@@ -276,7 +264,6 @@ func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wai
 	} else {
 		r.remark(answer.Warning)
 	}
-	r.report.Cursor, r.result, r.isJoined = answer.Cursor, *answer, true
 	r.hooks.follow(ctx, r.report.Session, checks.Passes, answer)
 	return time.Duration(answer.AskAgainInMs) * time.Millisecond, nil
 }
