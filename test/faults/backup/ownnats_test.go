@@ -52,7 +52,9 @@ func (s *site) awaitRenewals(js jetstream.JetStream) {
 
 func (s *site) requireStarts(want ...string) {
 	s.t.Helper()
-	starts, working := s.starts()
+	var starts []string
+	var working string
+	s.until("the last leader's hook has run", func() bool { starts, working = s.starts(); return len(starts) >= len(want) })
 	require.Equal(s.t, want, starts)
 	require.Equal(s.t, want[len(want)-1], working)
 }
