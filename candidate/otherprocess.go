@@ -20,16 +20,24 @@ import (
 
 // yieldOtherProcess makes the other process give up a term. It calls OnYield
 // until that succeeds or the term has ended, and reports the end of the term.
-// It calls OnFit when the process may take part in elections again.
+// It calls OnFit when the process may take part in elections again, or when
+// the order is withdrawn.
 //
 // If the journal closes the term during OnYield, the call is not canceled: the
 // process may have reported the end of its leadership itself before OnYield
 // returns.
-func (t *termRun) yieldOtherProcess(order client.Yield) {
+func (t *termRun) yieldOtherProcess() {
 	c := t.candidate
 	yielded := false
 	for wait := range retry.Backoff(t.term.ctx, minRetryWait, maxRetryWait) {
-		err := c.callbacks.OnYield(c.ctx, t.term, order)
+		order := t.orderInForce()
+		if order == nil {
+			if t.undoYield() {
+				return
+			}
+			continue
+		}
+		err := c.callbacks.OnYield(c.ctx, t.term, *order)
 		if err == nil {
 			yielded = true
 			break
@@ -53,6 +61,26 @@ func (t *termRun) yieldOtherProcess(order client.Yield) {
 
 	c.holdDown.start(t.term.Component)
 	c.notifyFit(t.term.Component)
+}
+
+// undoYield calls OnFit, since an OnYield that has failed may have done a part of its work.
+// It reports whether the term is open to further orders again.
+func (t *termRun) undoYield() bool {
+	c := t.candidate
+	if c.callbacks.OnFit != nil {
+		if err := c.callbacks.OnFit(c.ctx, t.term.Component); err != nil {
+			c.logger.Error("OnFit failed, and the process may still step down", "component", t.term.Component, "error", err)
+			return false
+		}
+	}
+	c.logger.Info("the order to yield is over, and the process keeps leading", "component", t.term.Component)
+	c.postToLoop(func(c *candidate) {
+		if t.state == termYielding {
+			t.state = termOpen
+			c.applyJournalState(c.journalState) // it may have a new order
+		}
+	})
+	return true
 }
 
 // reportRevoke tells the journal that the other process has stopped leading. It

@@ -184,3 +184,46 @@ func TestOnlyAnAgentJoinsAsOne(t *testing.T) {
 		require.Len(t, own, 1, "the caller's labels stay as they are")
 	}
 }
+
+// OnYield fails until the transfer is over. It is then undone and never repeated, but a later transfer is obeyed.
+func TestWithdrawnTransferIsNotRetried(t *testing.T) {
+	for name, withdraw := range map[string]func(*simulation, *testService){
+		"expiry":                  func(*simulation, *testService) {},
+		"expiry without journald": func(_ *simulation, a *testService) { a.client.disconnect() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				sim := newSimulation(t, policy.Default())
+				var works, hasYielded atomic.Bool
+				fit := make(chan string, 1)
+				a := startService(t, sim, "a", func(c *Config, cb *Callbacks) {
+					c.OtherProcess = true
+					cb.OnYield = func(context.Context, *Term, client.Yield) error {
+						if hasYielded.Store(works.Load()); !hasYielded.Load() {
+							return errors.New("the token has expired")
+						}
+						return nil
+					}
+					cb.OnFit = func(_ context.Context, component string) error { fit <- component; return nil }
+				})
+				require.Equal(t, "web", <-fit, "OnFit is called after the join")
+				transferFromOtherProcess(sim)
+				<-time.After(time.Second)
+				withdraw(sim, a)
+				<-time.After(2 * time.Minute)
+				require.Len(t, fit, 1, "OnFit undoes OnYield")
+				<-fit
+
+				works.Store(true)
+				<-time.After(time.Minute)
+				require.False(t, hasYielded.Load())
+
+				if name == "expiry" {
+					sim.publish("web", &journal.Transfer{To: "b", Force: true, Order: journal.Order{Actor: "alice", Reason: "again"}})
+					<-time.After(time.Second)
+					require.True(t, hasYielded.Load())
+				}
+			})
+		})
+	}
+}

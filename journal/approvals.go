@@ -1,11 +1,12 @@
 package journal
 
 // Reject declines an operator's order that is waiting for approval or for its time, so that it
-// never takes effect. It must name the same group and component as the order.
+// never takes effect, or withdraws a transfer that is under way in an external election.
+// It must name the same group and component as the order.
 type Reject struct {
 	Sequence uint64 `json:"sequence"` // the record that contains the order
 	Order
-	*Decision // set if the projector gives up a [Schedule]
+	*Decision // set if the projector gives up a [Schedule], or a [Transfer] that has expired
 	unknownMembers
 }
 

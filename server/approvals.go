@@ -47,7 +47,7 @@ func (s *Server) approvalHandler(verb string) handlerFunc {
 				"actor, reason and id, and a signature")
 		}
 
-		order, err := s.orderInPath(r)
+		order, err := s.orderInPath(r, verb)
 		if err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (s *Server) approvalHandler(verb string) handlerFunc {
 // orderInPath returns the order with the sequence in the request's path. It
 // returns the same 404 for a record that is not an order and for an order that
 // the sender may not read, so that the response reveals nothing about it.
-func (s *Server) orderInPath(r *http.Request) (*journal.Record, error) {
+func (s *Server) orderInPath(r *http.Request, verb string) (*journal.Record, error) {
 	record, err := s.readRecord(r)
 	if err != nil {
 		return nil, err
@@ -75,6 +75,10 @@ func (s *Server) orderInPath(r *http.Request) (*journal.Record, error) {
 	decision, _ := journal.DecisionOf(e.Data)
 	isAnswerable := record.Err == nil && decision == nil && journal.WithOrder(e.Data,
 		journal.Order{}) != nil
+	switch e.Data.(type) {
+	case *journal.Transfer, *journal.Yield: // what journald has ordered in an operator's name can be withdrawn too
+		isAnswerable = isAnswerable || (record.Err == nil && verb == "reject")
+	}
 	id := access.FromContext(r.Context())
 	if !isAnswerable || !s.opts.Access().Allows(id, access.Read, e.Group, e.Component) {
 		return nil, api.NewError(http.StatusNotFound, "no-record",

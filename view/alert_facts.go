@@ -21,6 +21,14 @@ func (g *Group) areObserversSilent() bool { return isAlertActive(g.Alerts, alert
 // because it may have to restart and wait for the end of its session.
 func (d *decider) updateYieldIgnoredAlert() {
 	t := d.component.Term
+	if d.group.withdrawableYield(d.component) != nil {
+		d.clearAlert(alertYieldIgnored, "its order is a transfer, which expires", t.Yield.Sequence)
+		return
+	}
+	if dropped := d.component.handoverState().Dropped; t != nil && t.Yield == nil && dropped != nil && dropped.WithdrawnBy > t.Epoch {
+		d.clearAlert(alertYieldIgnored, "the order was withdrawn", 0)
+		return
+	}
 	if t == nil || t.Yield == nil || t.Released || d.isLeaseEnded() || d.group.isRetired(d.component) {
 		d.clearAlert(alertYieldIgnored, "the leader has stepped down", 0)
 		return
@@ -76,11 +84,6 @@ func (d *decider) hasSilentOneReturned() bool {
 func (g *Group) isExpectedToReport(k *Candidate) bool {
 	isAbsent := k.Absence != nil || (k.Silent != nil && g.has(feature.Availability)) // the note of its absence comes later
 	return k.reportsHealth() && (!isAbsent || (k.IsMember() && g.isMissed(k)))
-}
-
-// IgnoredAfter returns the time after which a candidate's order to step down counts as ignored, as by rule YieldIgnored.
-func (g *Group) IgnoredAfter(candidate string) time.Duration {
-	return g.ReleaseWithin(&Term{Candidate: candidate}) + time.Duration(afterRelease(g))
 }
 
 // HasIgnoredYield reports whether the alert YieldIgnored is about the present order of the open term.

@@ -14,7 +14,9 @@ const droppedShownFor = time.Hour
 func (d *decider) lastDroppedOrder() (last *droppedOrder) {
 	var name string
 	if c := d.component; c != nil {
-		name, last = c.Name, c.handoverState().Dropped
+		if name, last = c.Name, c.handoverState().Dropped; last != nil && last.IsCanceled {
+			last = nil
+		}
 		if t := c.handoverState().Transfer; t != nil && !t.Until.IsZero() && d.deadlinePassed(t.Until) {
 			last = d.group.droppedTransfer(c, d.now)
 		}

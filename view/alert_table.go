@@ -129,14 +129,6 @@ func confirmWithin(g *Group) policy.Duration   { return g.Policy.ConfirmWithin }
 func graceAfterErase(g *Group) policy.Duration { return g.Policy.GraceAfterErase }
 func afterDrift(*Group) policy.Duration        { return policy.Duration(driftTimeout) }
 
-// afterRelease is what a leader gets beyond its time to release a term.
-func afterRelease(g *Group) policy.Duration {
-	if g.Policy.Election == policy.Managed {
-		return max(g.Policy.Lease.Duration, g.LongestLease)
-	}
-	return g.Policy.ConfirmWithin
-}
-
 // hasLasted reports whether a fault is older than the delay of the rule. Zero means no fault.
 func (d *decider) hasLasted(since time.Time) bool {
 	return !since.IsZero() && d.deadlinePassed(since.Add(d.delay))

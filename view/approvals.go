@@ -148,7 +148,7 @@ func (f *recordApplier) approveOrder(sequence uint64) judgement {
 	return result
 }
 
-// rejectOrder discards a pending or scheduled order without applying it.
+// rejectOrder discards a pending or scheduled order without applying it, or withdraws a transfer.
 func (f *recordApplier) rejectOrder(d *journal.Reject) judgement {
 	if why := f.voidReasonIfDecision(d.Decision); why != "" {
 		return f.result(Void, why)
@@ -159,6 +159,9 @@ func (f *recordApplier) rejectOrder(d *journal.Reject) judgement {
 			f.component.Handover.Dropped = newDroppedOrder("a scheduled transfer", s.Sequence, f.view.time, d.Reason)
 		}
 		return f.appliedWithoutVersionBump()
+	}
+	if order := f.group.WithdrawableTransfer(f.component, f.view.time); order != 0 && order == d.Sequence {
+		return f.rejectTransfer(d)
 	}
 	if d.Decision != nil {
 		return f.result(Void, "its schedule was canceled")

@@ -15,6 +15,11 @@ type droppedOrder struct {
 	Sequence uint64    `json:"sequence"`
 	At       time.Time `json:"at"`
 	Says     string    `json:"says"`
+
+	// WithdrawnBy is the sequence of the record that has ended it by rule Withdrawal, or 0.
+	WithdrawnBy uint64 `json:"withdrawnBy,omitzero"`
+	// IsCanceled is set if an operator has called off this very order, which needs no alert.
+	IsCanceled bool `json:"canceled,omitzero"`
 }
 
 func newDroppedOrder(kind string, sequence uint64, at time.Time, why string) *droppedOrder {

@@ -60,8 +60,8 @@ func newIgnoredYieldTest(t *testing.T) *ignoredYieldTest {
 	}
 	f.append(journal.Event{Source: "watcher", Data: &journal.Grant{Candidate: "web-1", Session: "S1"}})
 	f.append(journal.Event{Source: "web-1", Data: &journal.Confirm{Candidate: "web-1", Session: "S1", Address: "a"}})
-	f.transfer("web-2")
-	f.append(f.decide())
+	forHealth := &journal.Yield{Session: "S1", To: "web-2", Decision: journal.Decision{Projector: 1, Basis: f.view.Group("g").Version}}
+	f.append(journal.Event{Source: "projector/p", Data: forHealth})
 	f.now = f.now.Add(5 * time.Minute)
 	raised := f.decide()
 	require.Equal(t, "YieldIgnored", raised.Data.(*journal.Alert).Name)
@@ -87,4 +87,11 @@ func (f *ignoredYieldTest) decide() journal.Event {
 	all := f.view.Decide(f.now, emptyLiveness(), neverBusy)
 	require.Len(f.t, all, 1)
 	return all[0].Events("projector/p", 1, f.now)[0]
+}
+
+// After an outage of journald, the leader may ask before the expiry is recorded (rule Withdrawal).
+func TestExpiredTransferIsInNoStanding(t *testing.T) {
+	s := playScript(t, aLeads+"transfer b; decide")
+	require.NotNil(t, s.group().YieldInForce(s.web(), s.web().Term.Yield.Since.Add(74*time.Second)))
+	require.Nil(t, s.group().YieldInForce(s.web(), s.web().Term.Yield.Since.Add(75*time.Second)))
 }

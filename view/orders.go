@@ -166,6 +166,7 @@ func (f *recordApplier) applyPause(d *journal.Pause) judgement {
 	f.group.Paused = true
 	f.group.PausedTill = d.Until.UTC()
 	f.group.PausedBy = f.record.Sequence
+	f.withdrawYieldsForPause()
 	f.allComponentsNeedEvaluation = true
 	f.groupNeedsEvaluation = true
 	return f.appliedResult()

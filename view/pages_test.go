@@ -49,7 +49,7 @@ func TestWanted(t *testing.T) {
 		{"forget outranks a candidate", aReports + "release; wait 30s | withdraw ends=true", "down NoLeader | not-wanted"},
 		{
 			"and ends all warnings", aLeads + "grant b S2; confirm; transfer a force=true; decide; wait 80s | withdraw ends=true",
-			"led OverlappingTerms YieldIgnored | not-wanted",
+			"led OverlappingTerms OrderDropped | not-wanted",
 		},
 		{"until somebody joins", aReports + "withdraw ends=true; " + aStops + "wait 1h; join b; wait 29s | wait 1s", "down | down NoLeader"},
 		{"a standby outranks finished", aReports + "join b heartbeats=true; revoke finished; wait 30s", "down NoLeader"},

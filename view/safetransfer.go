@@ -92,3 +92,16 @@ func (g *Group) ReleaseWithin(t *Term) time.Duration {
 	}
 	return time.Duration(within)
 }
+
+// afterRelease is what a leader gets beyond its time to release a term.
+func afterRelease(g *Group) policy.Duration {
+	if g.Policy.Election == policy.Managed {
+		return max(g.Policy.Lease.Duration, g.LongestLease)
+	}
+	return g.Policy.ConfirmWithin
+}
+
+// IgnoredAfter returns the time after which a candidate's order to step down counts as ignored, as by rule YieldIgnored.
+func (g *Group) IgnoredAfter(candidate string) time.Duration {
+	return g.ReleaseWithin(&Term{Candidate: candidate}) + time.Duration(afterRelease(g))
+}

@@ -21,6 +21,9 @@ type Steering struct {
 // SteeringAt returns the steering of the group at a time by the journal's clock.
 func (g *Group) SteeringAt(now time.Time) *Steering { return &Steering{group: g, now: now} }
 
+// Now returns the time for which it answers.
+func (s *Steering) Now() time.Time { return s.now }
+
 // ChangesAt returns the earliest time at which an answer that was given changes without a new record, or zero.
 func (s *Steering) ChangesAt() time.Time { return s.changesAt }
 

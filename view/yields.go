@@ -26,6 +26,7 @@ func (d *decider) decideYield() {
 		return
 	}
 	if t.Yield != nil && !d.component.hasNewTransfer(d.now) {
+		d.expireYield()
 		return // only a new transfer can replace an earlier yield
 	}
 
@@ -242,6 +243,9 @@ func (g *Group) MustYield(t *Term) bool {
 	return !t.Yield.Ordered || t.Yield.Forced || holder == nil || g.isHolderFailing(holder)
 }
 
+// CannotYield reports whether the candidate has said that it has no means to step down. No rule reads that.
+func (k *Candidate) CannotYield() bool { return k.Labels[journal.CannotYieldLabel] == "true" }
+
 // hasNewTransfer reports whether an operator has ordered another transfer after
 // the leader has ignored the first one. Until then, other transfers are
 // rejected.
@@ -283,7 +287,9 @@ func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 	f.group.index.countYield(t, 1)
 	f.noteYieldUnderWay()
 	if order != nil {
-		t.Yield.Forced = order.Force
+		if t.Yield.Forced = order.Force; f.group.withdrawsTransfers() {
+			t.Yield.Transfer = order.Sequence
+		}
 	} else if !balances {
 		f.countHealthYield()
 	}

@@ -79,6 +79,9 @@ func TestYieldRules(t *testing.T) {
 			aLeads + "health a fail; decide; wait 75s; decide; revoke; grant b S2; confirm; health a pass; wait 60s; decide; health b fail", "yield a",
 		},
 		{"YieldIgnored: ends without a yield", aLeads + "transfer b; alert YieldIgnored; pause", "clear YieldIgnored"},
+		{"Withdrawal: a transfer expires", aLeads + "transfer b; decide; wait 75s", "reject, alert OrderDropped"},
+		{"Withdrawal: not by older rules", "takeover 10; " + aLeads + "transfer b; decide; pause; wait 75s", "alert YieldIgnored"},
+		{"Withdrawal: one from before the upgrade", "takeover 10; " + aLeads + "transfer b; decide; takeover 11; pause", "alert OrderDropped"},
 		{"YieldIgnored: ends without a term", aLeads + "revoke; alert YieldIgnored", "clear YieldIgnored"},
 	})
 }

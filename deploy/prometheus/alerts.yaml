@@ -123,8 +123,8 @@ groups:
         annotations:
           summary: "A command for {{ $labels.group }}/{{ $labels.component }} was not carried out"
           description: >-
-            A transfer found no candidate to take over, or a command was not approved in time. `journald check` has the reason. Repeat the
-            command if it is still needed. The alert clears after an hour.
+            A transfer found no candidate to take over, was ignored by the leader or was ended by a pause, or a command was not approved in
+            time. `journald check` has the reason. Repeat the command if it is still needed. The alert clears after an hour.
       - alert: YieldIgnored
         expr: 'max without (name) (journald:alerts_open{name="YieldIgnored"})'
         labels: {severity: warning}

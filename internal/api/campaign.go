@@ -49,6 +49,8 @@ type LockReport struct {
 	Unhealthy string        `json:"unhealthy,omitzero"`
 	Unchecked bool          `json:"unchecked,omitzero"` // without Unhealthy: its health is not known, so the journal's stands
 	WaitMs    int64         `json:"waitMs,omitzero"`
+
+	CannotYield bool `json:"cannotYield,omitzero"` // it has no means to step down, so a transfer from it is refused
 }
 
 // Campaign returns the fields that both requests have.

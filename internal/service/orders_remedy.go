@@ -11,6 +11,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -30,7 +31,7 @@ func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun)
 		if g == nil || (e.Component != "" && g.Components[e.Component] == nil) {
 			return // it was forgotten since the dry run
 		}
-		if refuseIfOnlyObserved(g, e, preview) {
+		if refuseIfNobodyObeys(g, e, preview) {
 			return
 		}
 		switch d := e.Data.(type) {
@@ -61,6 +62,29 @@ func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun)
 	})
 }
 
+// refuseIfNobodyObeys refuses an order that is known to have no effect. The retry of one that is stored is not refused.
+func refuseIfNobodyObeys(g *view.Group, e *journal.Event, preview *api.DryRun) bool {
+	return refuseIfOnlyObserved(g, e, preview) || (preview.Verdict != view.Duplicate && refuseIfLeaderCannotYield(g, e, preview))
+}
+
+// refuseIfLeaderCannotYield refuses a transfer only on the leader's own word, and only if journald can't take the lock itself.
+func refuseIfLeaderCannotYield(g *view.Group, e *journal.Event, preview *api.DryRun) bool {
+	c := g.Components[e.Component]
+	if e.Data.Kind() != "transfer" || c == nil || c.Term == nil || g.Policy.Election == policy.Managed || g.YieldsByLockSeizure(c) {
+		return false
+	}
+	k := g.Candidates[c.Term.Candidate]
+	if k == nil || !k.CannotYield() {
+		return false
+	}
+	preview.Verdict, preview.Decisions, preview.PossibleLeaders = view.Invalid, []api.Decision{}, nil
+	preview.Refusal = api.Refusal{
+		Reason: k.Name + " can't be told to step down, since its agent lacks the hook onYield",
+		Advice: "add hooks.onYield and restart that agent, or use the program's own tools",
+	}
+	return true
+}
+
 // refuseIfOnlyObserved refuses a transfer or a pause that nobody would carry out.
 func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) bool {
 	if kind := e.Data.Kind(); (kind != "transfer" && kind != "schedule" && kind != "pause") || len(g.Components) == 0 {
@@ -83,7 +107,7 @@ func refuseIfOnlyObserved(g *view.Group, e *journal.Event, preview *api.DryRun) 
 	return true
 }
 
-// checkOrdersHaveAnEffect applies refuseIfOnlyObserved to orders that are sent as events.
+// checkOrdersHaveAnEffect applies refuseIfNobodyObeys to orders that are sent as events.
 func (s *Service) checkOrdersHaveAnEffect(events []journal.Event) (err error) {
 	for i := 0; i < len(events) && err == nil; i++ {
 		if journal.OrderOf(events[i].Data) == nil {
@@ -91,7 +115,7 @@ func (s *Service) checkOrdersHaveAnEffect(events []journal.Event) (err error) {
 		}
 		s.opts.Projector.Read(func(v *view.View) {
 			var preview api.DryRun
-			if g := v.Group(events[i].Group); g != nil && refuseIfOnlyObserved(g, &events[i], &preview) {
+			if g := v.Group(events[i].Group); g != nil && refuseIfNobodyObeys(g, &events[i], &preview) {
 				err = api.NewError(http.StatusConflict, "refused", "nothing was stored: "+preview.Reason+"; "+preview.Advice)
 			}
 		})

@@ -97,8 +97,8 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 		return "the former holder has released; the component has no holder yet", nil
 	case isOldTerm && term.Yield != nil:
 		return yieldProgress(term), nil
-	case isOldTerm && tp.isNewOrder:
-		// The projector has handled the order without ordering a yield.
+	case isOldTerm && (tp.isNewOrder || wasDroppedIn(c)):
+		// The order was dropped before its yield, or withdrawn after it.
 		return "", tp.failureProblem(result, whyDropped(c))
 	case !tp.isExpectedLeader(term.Candidate):
 		return "", tp.failureProblem(result,
@@ -131,6 +131,11 @@ func (tp *transferProgress) isExpectedLeader(candidate string) bool {
 		return candidate != tp.previousHolder
 	}
 	return candidate == tp.requestedSuccessor
+}
+
+// wasDroppedIn reports whether the last order to the open term was dropped. A retry can't match sequences, see isPending.
+func wasDroppedIn(c *view.Component) bool {
+	return c.Handover != nil && c.Handover.Dropped != nil && c.Handover.Dropped.Sequence > c.Term.Epoch
 }
 
 func whyDropped(c *view.Component) string {

@@ -316,10 +316,17 @@ func (b *answerBuilder) unpublishedTarget() (*view.Target, time.Time) {
 	return nil, time.Time{}
 }
 
-// addYield explains why the holder was told to step down, if it was.
+// addYield explains why the holder was told to step down, if it was, and why such an order no longer stands.
 func (b *answerBuilder) addYield() {
 	term := b.component.Term
-	if term == nil || term.Yield == nil {
+	if term == nil {
+		return
+	}
+	if h := b.component.Handover; h != nil && h.Dropped != nil && h.Dropped.WithdrawnBy > term.Epoch {
+		b.addPoint("withdrawn", []citation{{h.Dropped.Sequence, "it ordered the transfer"}, {h.Dropped.WithdrawnBy, "it withdrew that order"}},
+			"%s was to hand over, but %s.", term.Candidate, h.Dropped.Says)
+	}
+	if term.Yield == nil {
 		return
 	}
 

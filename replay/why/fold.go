@@ -185,7 +185,7 @@ func componentRecords(c *view.Component) []uint64 {
 			roots = append(roots, h.Schedule.Sequence)
 		}
 		if h.Dropped != nil { // its alert may still be to come
-			roots = append(roots, h.Dropped.Sequence)
+			roots = append(roots, h.Dropped.Sequence, h.Dropped.WithdrawnBy)
 		}
 	}
 	for _, t := range c.Targets {

@@ -17,9 +17,9 @@ steps:
   - advance:  1h
   - health:   {candidate: n-1, status: pass}
   - health:   {candidate: n-3, status: pass}
-  - expect:   {alerts: [YieldIgnored]}
+  - expect:   {view: {c: {yield: none}}, alerts: [OrderDropped]}
   - transfer: {component: c, to: n-3}
   - expect:
       verdict:   applied
       view:      {c: {yield: {to: n-3}}}
-      decisions: [{yield: {to: n-3}}, {clear: {name: YieldIgnored}}]
+      decisions: [{clear: {name: OrderDropped}}, {yield: {to: n-3}}]

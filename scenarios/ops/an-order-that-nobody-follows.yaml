@@ -2,7 +2,8 @@ name: an-order-that-nobody-follows  # rule YieldIgnored
 source: ["apache/druid#20838"]
 about: >
   The leader's hook does not work, so it still leads after an order to yield. An alert is raised. A new transfer
-  replaces the order, and another one replaces that when it was ignored too. Ignored orders do not count for maxYields.
+  replaces the order, and when that has expired, the order for health is back and can be replaced again.
+  Ignored orders do not count for maxYields.
 policy: {health: {maxYields: 1}}
 steps:
   - join:    {candidate: a}
@@ -29,11 +30,13 @@ steps:
   - transfer: {component: overlord, to: b}
   - expect:  {verdict: invalid}
   - advance: 80s
-  - expect:  {alerts: [LeaderUnhealthy, YieldIgnored]}
+  - expect:  {alerts: [LeaderUnhealthy, OrderDropped], view: {overlord: {yield: {to: b}}}}
+  - advance: 80s
+  - expect:  {alerts: [LeaderUnhealthy, OrderDropped, YieldIgnored]}
   - transfer: {component: overlord, to: b}
   - expect:
       view:      {overlord: {yield: {to: b}}}
-      decisions: [{yield: {session: S1, to: b}}, {clear: {name: YieldIgnored}}]
+      decisions: [{clear: {name: OrderDropped}}, {yield: {session: S1, to: b}}, {clear: {name: YieldIgnored}}]
   - revoke:  {component: overlord, session: S1, reason: yielded}
   - grant:   {component: overlord, candidate: c, session: S2}
   - confirm: {component: overlord, session: S2, address: "http://c"}

@@ -95,7 +95,9 @@ func TestStandingWithYield(t *testing.T) {
 		Session: "S1", Reason: "transfer", To: "jm-2",
 		Decision: journal.Decision{Projector: epoch, Basis: s.v.Group("flink").Version, Cause: []uint64{order}},
 	})
-	want := &standing.Yield{Sequence: yield, Reason: "transfer", To: "jm-2", Since: recordTime(yield), Ordered: true}
+	want := &standing.Yield{
+		Sequence: yield, Reason: "transfer", To: "jm-2", Since: recordTime(yield), Ordered: true, Lifetime: policy.Duration(75 * time.Second),
+	}
 	require.Equal(t, want, s.standingOf("jm-1").Terms[0].Yield)
 }
 

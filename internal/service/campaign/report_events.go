@@ -3,6 +3,7 @@ package campaign
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,6 +38,11 @@ func (r *report) join(ctx context.Context) error {
 	join.Heartbeats, join.Job = true, r.request.Job
 	if r.components != nil {
 		join.Components = r.components
+	}
+	if r.request.CannotYield {
+		labels := map[string]string{journal.CannotYieldLabel: "true"}
+		maps.Copy(labels, join.Labels)
+		join.Labels = labels
 	}
 	return r.submit(ctx, join)
 }

@@ -59,6 +59,9 @@ func (m *Model) termDecisions(c *component) (due []string) {
 		return m.grantDecisions(c)
 	}
 
+	if m.hasYieldExpired(c) {
+		due = append(due, "reject")
+	}
 	if to, ok := m.yieldDue(c); ok {
 		due = append(due, fmt.Sprintf("yield %s to %s", t.session, to))
 	} else if k := m.moveDue(c); k != nil {
@@ -210,7 +213,7 @@ func (m *Model) alertDecisions(c *component) (due []string) {
 // leads long after it was told to step down.
 func (m *Model) needsYieldIgnoredAlert(c *component) bool {
 	t := c.term
-	if t.yield == nil || t.released || c.hasEnded {
+	if t.yield == nil || t.released || c.hasEnded || m.isYieldWithdrawable(c) {
 		return false
 	}
 

@@ -1,6 +1,10 @@
 package model
 
-import "time"
+import (
+	"time"
+
+	"github.com/leadership-journal/journald/journal"
+)
 
 // drop is the end of an order that was not carried out (rule OrderDropped). The zero value is none.
 type drop struct {
@@ -33,4 +37,38 @@ func (m *Model) needsOrderDroppedAlert(c *component) bool {
 		last = m.dropOfTransfer(c)
 	}
 	return m.now.Before(last.at.Add(time.Hour)) && (raised == 0 || raised > last.after)
+}
+
+// isYieldWithdrawable reports whether rule Withdrawal applies to the yield of the open term.
+func (m *Model) isYieldWithdrawable(c *component) bool {
+	t := c.term
+	return t != nil && t.yield != nil && t.yield.transfer != nil && !t.yield.balances && !t.released && !m.isManaged()
+}
+
+func (m *Model) hasYieldExpired(c *component) bool {
+	return m.isYieldWithdrawable(c) && m.hasTimedOut(c.term.yield.at, m.releaseWithin(c.term)+m.policy.ConfirmWithin) &&
+		m.hasElapsed(m.takeoverAt, m.policy.LeaderlessAfter)
+}
+
+// reject ends a transfer of an external election, or a schedule.
+func (m *Model) reject(c *component, d *journal.Reject) {
+	switch {
+	case m.isYieldWithdrawable(c) && c.term.yield.transfer.sequence == d.Sequence:
+		c.term.yield, c.dropped = nil, drop{}
+		if d.Decision != nil {
+			c.dropped = drop{m.now, m.sequence}
+		}
+	case c.transfer != nil && c.transfer.sequence == d.Sequence:
+		c.transfer, c.dropped = nil, drop{}
+	default:
+		m.endSchedule(c, d)
+	}
+}
+
+func (m *Model) withdrawYields() {
+	for _, c := range m.components {
+		if m.isYieldWithdrawable(c) {
+			c.term.yield, c.dropped = nil, drop{m.now, m.sequence}
+		}
+	}
 }

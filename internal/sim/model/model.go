@@ -272,7 +272,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Schedule:
 		return m.applySchedule(c, d)
 	case *journal.Reject:
-		m.endSchedule(c, d)
+		m.reject(c, d)
 	case *journal.Exclude:
 		k := m.candidate(d.Candidate)
 		k.excluded = true
@@ -287,6 +287,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Pause:
 		m.paused = true
 		m.pausedUntil = d.Until
+		m.withdrawYields()
 	case *journal.Resume:
 		if !m.paused {
 			return "duplicate"

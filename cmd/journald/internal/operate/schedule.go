@@ -25,7 +25,7 @@ func (o *operatorCommand) addScheduleFlags(c *cobra.Command) {
 	o.at.Direction = when.Future
 	c.Flags().Var(&o.at, "at", "schedule it for `WHEN`: 18:00, \"tomorrow 08:00\", 2h or RFC 3339")
 	c.Flags().BoolVar(&list, "list", false, "list the scheduled transfers, also of a group or of all")
-	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the scheduled transfer")
+	c.Flags().BoolVar(&cancel, "cancel", false, "withdraw the transfer that is under way in an external election, or else cancel the scheduled one")
 	c.MarkFlagsMutuallyExclusive("at", "list", "cancel", "wait")
 	c.MarkFlagsMutuallyExclusive("to", "list", "cancel")
 
@@ -41,7 +41,7 @@ func (o *operatorCommand) addScheduleFlags(c *cobra.Command) {
 		case list:
 			return o.listSchedules(c.Context(), strings.Join(args, ""))
 		case cancel:
-			return o.OrderWithShortName(c.Context(), args[0], func(name string) error { return o.cancelSchedule(c.Context(), name) })
+			return o.OrderWithShortName(c.Context(), args[0], func(name string) error { return o.cancelTransfer(c.Context(), name) })
 		case o.at.Text != "":
 			o.kind = "schedule"
 		case c.Flags().Changed("at"): // an unset variable must not mean now
@@ -95,22 +95,36 @@ func (o *operatorCommand) listSchedules(ctx context.Context, scope string) error
 	}, about))
 }
 
-// cancelSchedule rejects the record of a component's schedule.
-func (o *operatorCommand) cancelSchedule(ctx context.Context, name string) error {
+// cancelTransfer rejects the record of a component's transfer. One that is under way comes before a schedule.
+func (o *operatorCommand) cancelTransfer(ctx context.Context, name string) error {
 	group, component, err := cli.ParseComponent(name)
 	if err != nil {
 		return err
 	}
-	rows, err := o.schedules(ctx, name)
+	rows, err := (&cli.GroupReader{Remote: o.Remote}).ComponentRows(ctx, group, component)
 	if err != nil {
 		return err
 	}
-	if len(rows) == 0 {
+	var row api.ComponentRow
+	if len(rows) > 0 {
+		row = rows[0]
+	}
+	sequence := row.Transfer
+	switch {
+	case sequence != 0 && row.Schedule != nil:
+		fmt.Fprintf(o.Err, "The transfer at %s stays scheduled; a second --cancel cancels it.\n", row.Schedule.At.Format(time.RFC3339))
+	case sequence != 0:
+	case row.Schedule != nil:
+		sequence = row.Schedule.Sequence
+	case row.Yield != nil:
+		return cli.NegativeAnswer(fmt.Errorf("no transfer of %s is scheduled, and the order of record %d to step down can't be withdrawn",
+			name, row.Yield.Sequence))
+	default:
 		return cli.NegativeAnswer(fmt.Errorf("no transfer of %s is scheduled; `journald transfer --list` shows all", name))
 	}
 	o.kind, o.reason = "reject", cmp.Or(o.reason, "canceled")
-	return o.submit(ctx, fmt.Sprintf("/v1/approvals/%d/reject", rows[0].Sequence), name, func([]byte) (journal.Event, error) {
+	return o.submit(ctx, fmt.Sprintf("/v1/approvals/%d/reject", sequence), name, func([]byte) (journal.Event, error) {
 		answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
-		return answer.Event(rows[0].Sequence, &journal.Event{Group: group, Component: component}, false), nil
+		return answer.Event(sequence, &journal.Event{Group: group, Component: component}, false), nil
 	})
 }

@@ -11,7 +11,8 @@ public interface Orders {
    * work, release the lock, and call {@link Reporter#revoked}. Do not contend
    * again before {@link #onContend}.
    *
-   * <p>Each order is delivered once, and only while its session is current.
+   * <p>Each order is delivered once, and only while its session is current
+   * and it is not {@linkplain Yield#isWithdrawn withdrawn}.
    */
   void onYield(Yield order);
 

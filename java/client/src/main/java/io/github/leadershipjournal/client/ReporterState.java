@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -60,6 +61,7 @@ final class ReporterState {
     LockRevision lock; // null if the host has not said
     String address = ""; // as confirmed
     long yieldSequence; // of the last order delivered; 0: none
+    Yield order; // that order; null: none
     long missingSince = -1; // when journald began to lack it; -1: it doesn't
     int repetitions; // of its grant, because journald lacked it
     Event repeated; // the newest of them
@@ -637,10 +639,7 @@ final class ReporterState {
         // journald takes a refused session for a second leader, until it is revoked.
         term.abandoned.forEach(s -> enqueue(revokeEvent(open.component, s, "renamed")));
         term.abandoned.clear();
-        if (open.yieldSequence > term.yieldSequence) {
-          term.yieldSequence = open.yieldSequence;
-          yields.add(new Yield(open.component, term.session, open.reason, open.successor));
-        }
+        takeOrder(term, open);
       } else if (mayCorrect && !open.session.equals(orphans.put(open.component, open.session))) {
         enqueue(revokeEvent(open.component, open.session, "lost"));
       }
@@ -653,6 +652,27 @@ final class ReporterState {
     if (managed && standing.joined && !works && !leaving) {
       leaving = true;
       enqueue(leaveEvent("the group is managed"));
+    }
+  }
+
+  /**
+   * Queues a new order, and withdraws one that journald no longer has. The term
+   * remembers that it had one, so that a host that obeys late still gets {@link
+   * Orders#onContend}.
+   */
+  private void takeOrder(Term term, Standing.Term open) {
+    boolean isNew = open.yieldSequence > term.yieldSequence;
+    if (term.order != null && (isNew || open.yieldSequence == 0)) {
+      term.order.withdraw();
+    }
+    if (isNew) {
+      // It expires here too, since journald may not be there to say so.
+      long arrived = clock.getAsLong();
+      BooleanSupplier hasExpired =
+          () -> open.lifetime != 0 && clock.getAsLong() - arrived >= open.lifetime;
+      term.yieldSequence = open.yieldSequence;
+      term.order = new Yield(open.component, term.session, open.reason, open.successor, hasExpired);
+      yields.add(term.order);
     }
   }
 
@@ -740,7 +760,7 @@ final class ReporterState {
 
   private boolean holds(Yield yield) {
     Term term = terms.get(yield.component());
-    return term != null && term.session.equals(yield.session());
+    return term != null && term.session.equals(yield.session()) && !yield.isWithdrawn();
   }
 
   // Lifecycle

@@ -24,6 +24,9 @@ final class Standing {
     final String reason;
     final String successor;
 
+    /** The milliseconds after which the order expires; 0 if it does not. */
+    final long lifetime;
+
     private Term(Map<String, Object> term) throws IOException {
       component = Json.text(term, "component");
       session = Json.text(term, "session");
@@ -32,12 +35,14 @@ final class Standing {
         yieldSequence = 0;
         reason = "";
         successor = "";
+        lifetime = 0;
         return;
       }
       Map<String, Object> said = Json.object(order);
       yieldSequence = Json.number(said, "sequence");
       reason = Json.text(said, "reason");
       successor = Json.text(said, "to");
+      lifetime = said.containsKey("lifetime") ? parseMillis(Json.text(said, "lifetime")) : 0;
     }
   }
 

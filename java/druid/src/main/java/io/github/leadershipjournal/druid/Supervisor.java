@@ -93,7 +93,7 @@ final class Supervisor {
     return confirmedAt;
   }
 
-  /** Takes an order of journald. It stands until its term has ended. */
+  /** Takes an order of journald. It stands until its term has ended, or it is withdrawn. */
   void onYield(Yield order) {
     this.order.set(order);
     wake.release();
@@ -305,7 +305,7 @@ final class Supervisor {
 
   private Yield standingOrder() {
     Yield order = this.order.get();
-    if (order != null && !place.session().equals(order.session())) {
+    if (order != null && (order.isWithdrawn() || !place.session().equals(order.session()))) {
       this.order.compareAndSet(order, null);
       return null;
     }

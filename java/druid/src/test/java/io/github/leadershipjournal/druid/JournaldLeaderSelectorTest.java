@@ -222,6 +222,20 @@ class JournaldLeaderSelectorTest {
   }
 
   @Test
+  void aWithdrawnOrderDoesNotStrikeWhenItsSuccessorArrives() throws Exception {
+    Node a = new Node("a").leads();
+    AtomicBoolean isOver = new AtomicBoolean();
+    a.yieldTo("b", isOver::get);
+    a.awaitLook();
+    isOver.set(true);
+    Node b = new Node("b").fit();
+    awaitLatch(a, b);
+    a.awaitLook();
+    assertEquals(0, b.selector.localTerm());
+    awaitLatch(a, b);
+  }
+
+  @Test
   void anOrderForANodeOutsideTheLatchDoesNotMakeAnUnfitOneLead() throws Exception {
     Node a = new Node("a").leads();
     a.breakDisk();
@@ -562,12 +576,16 @@ class JournaldLeaderSelectorTest {
 
     /** Gives the order as journald's client does, which alone may make one. */
     void yieldTo(String successor) throws Exception {
+      yieldTo(successor, () -> false);
+    }
+
+    void yieldTo(String successor, BooleanSupplier isOver) throws Exception {
       String session = new Latch(zk, LATCH, "", "", () -> {}).read().members.get(0).term();
       Constructor<Yield> order =
           Yield.class.getDeclaredConstructor(
-              String.class, String.class, String.class, String.class);
+              String.class, String.class, String.class, String.class, BooleanSupplier.class);
       order.setAccessible(true);
-      context.reports.onYield(order.newInstance("overlord", session, "a drill", successor));
+      context.reports.onYield(order.newInstance("overlord", session, "a drill", successor, isOver));
     }
 
     /** Returns when the supervisor has acted on all that it knows now. */

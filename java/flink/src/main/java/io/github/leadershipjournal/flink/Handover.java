@@ -49,11 +49,14 @@ final class Handover implements Orders {
   @Override
   public void onYield(Yield order) {
     LOG.info("journald orders to yield {}", order);
-    barred.add(order.component());
     try {
       if (!order.successor().isEmpty()) {
         Thread.sleep(headStart.toMillis());
       }
+      if (order.isWithdrawn()) {
+        return;
+      }
+      barred.add(order.component());
       driver.join().release();
     } catch (Exception e) {
       throw new IllegalStateException("The lock could not be released; its lease will expire", e);
