@@ -120,3 +120,27 @@ func TestWatchHearsThatItMayContend(t *testing.T) {
 		require.NotContains(t, h.do("GET", jm1, "", "").body, "standBack")
 	})
 }
+
+// The preferred host takes the lock back a few seconds after each yield (rule UnfitWinner).
+func TestUnfitHostThatPreemptsPages(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		s := newLockStory(t)
+		s.a.Unhealthy, s.a.Reason, s.b.Reason = "disk full", "released", "released"
+		reportFor(20*time.Second, s.a, s.b)
+		for revision := uint64(11); revision < 31; revision += 2 {
+			require.True(t, s.a.ask().StepDown)
+			s.a.letsGo().ask()
+			s.b.wins(revision).ask()
+			reportFor(5*time.Second, s.a, s.b)
+			s.b.letsGo().ask()
+			s.a.wins(revision + 1).ask()
+		}
+		s.a.letsGo().ask()
+		s.b.wins(40).ask()
+		reportFor(30*time.Second, s.a, s.b)
+		s.shows("b:1 LeaderFlapping LeaderUnhealthy")
+		require.Regexp(t, "a has won 10 times since .* while it was unhealthy: .*disk full", s.do("GET", "/v1/findings", "", "").body)
+		reportFor(35*time.Second, s.a, s.b)
+		s.shows("b:1 LeaderFlapping")
+	})
+}

@@ -119,6 +119,7 @@ func (d *decider) pageUnhealthyLeader() {
 		return
 	}
 	if i := c.handoverState().Illness; !i.lasts() || c.IsSilent() || !d.failsAgain() || !d.isPageDue(i.Since) {
+		d.pageUnfitWinner()
 		return
 	}
 	name := alertLeaderUnhealthy

@@ -65,7 +65,7 @@ func (d *decider) isGivenUp() bool {
 func (d *decider) hasRecovered(raised uint64) bool {
 	g, c, t := d.group, d.component, d.component.Term
 	switch {
-	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent(), t.Unvouched().Reason != "":
+	case c.HasEnded(), !g.UnobservedSince(c).IsZero() && !c.IsSilent(), t.Unvouched().Reason != "", d.unfitWinner() != nil:
 		return false
 	case t != nil && g.HolderLeft(t) != 0 && c.healthPage() != nil && g.has(feature.UncuredLeaders): // nobody runs its checks
 		return false
@@ -121,6 +121,8 @@ func (d *decider) describePage() string {
 		return "no recovery was seen, and the leader is not known since " + formatTime(g.UnobservedSince(c)) + "; see `journald status`"
 	case isLed && g.isClaimedByNobody(c):
 		return t.Candidate + hasRestarted + "; see " + suggest("journald describe", d.subject())
+	case d.unfitWinner() != nil && (isLed || c.lossPage() == nil) && (t == nil || t.Held == 0):
+		return d.describeUnfitWinner()
 	case (isLed || c.handoverState().Illness.lasts()) && t != nil && d.failsAgain():
 		return d.describeUnhealthyLeader()
 	case isLed && !looping.IsZero():

@@ -96,4 +96,5 @@ func (f *recordApplier) updateAvailability(c *Component) {
 	}
 	f.followDemand(c)
 	f.group.followLeaderHealth(c, f.view.time)
+	f.group.followUnfitWinners(c)
 }

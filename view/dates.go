@@ -191,6 +191,10 @@ func (w dateWalk) handover(h *Handover) {
 		w.in("Illness.From").time(&h.Illness.From)
 		w.in("Illness.Until").time(&h.Illness.Until)
 	}
+	walkAll(w.in("UnfitWins"), h.UnfitWins, func(w dateWalk, s *unfitWins) {
+		w.in("Since").time(&s.Since)
+		w.in("Last").time(&s.Last)
+	})
 	if h.Job != nil {
 		w.in("Job").job(h.Job)
 	}

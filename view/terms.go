@@ -60,6 +60,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		term.Unfit = holder.lastHealthRunFailed && f.group.bestSuccessor(c, f.view.time) != ""
 		if holder.lastHealthRunFailed && f.group.has(feature.FutileYields) {
 			term.mutableNotes().WasFailing = true
+			f.countUnfitWin(holder)
 		}
 		f.noteExcludedWinner(holder)
 		f.beginTrial(holder)

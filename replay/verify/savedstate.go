@@ -72,6 +72,7 @@ func detachHandover(h *view.Handover, lists termLists) {
 	h.Causes, h.Ends, h.Late, h.LateReports = lists.causes, lists.ends, slices.Clone(h.Late), slices.Clone(h.LateReports)
 	h.Vacancy, h.Need, h.Illness, h.Workload = clone(h.Vacancy), clone(h.Need), clone(h.Illness), clone(h.Workload)
 	h.ObservedLock, h.LockUse, h.Failures, h.Job = clone(h.ObservedLock), clone(h.LockUse), clone(h.Failures), clone(h.Job)
+	h.UnfitWins = slices.Clone(h.UnfitWins)
 }
 
 func clone[T any](p *T) *T {

@@ -91,6 +91,7 @@ type component struct {
 	leaderlessSince  time.Time
 	loss             loss
 	illness          illness
+	unfitWins        map[string][]time.Time // by candidate
 	isContended      bool
 	failures         []failure // in a row
 	silenceEndedAt   time.Time // when a silent leader was last heard again
@@ -226,6 +227,7 @@ func (m *Model) Apply(r *journal.Record) string {
 	for _, c := range m.components {
 		m.dropTransfer(c)
 		m.updateIllness(c)
+		m.updateUnfitWins(c)
 	}
 	m.Tick(r.Time)
 	return verdict

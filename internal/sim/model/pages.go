@@ -56,6 +56,9 @@ func (c *component) hasHealthPage() bool {
 
 func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	t := c.term
+	if m.hasUnfitWinner(c) {
+		return false
+	}
 	if !m.isLed(c) {
 		return m.worksWithoutAgent(c) && !c.hasHealthPage()
 	}
@@ -108,6 +111,9 @@ func (m *Model) updateIllness(c *component) {
 func (m *Model) unhealthyLeaderPage(c *component) string {
 	switch t := c.term; {
 	case !m.isLed(c) || c.hasHealthPage() || t.silence != nil || !c.illness.until.IsZero() || !m.isPageDue(c.illness.since):
+		if m.hasUnfitWinner(c) && !c.hasHealthPage() && c.lossPage() == 0 && m.hasElapsed(m.takeoverAt, m.policy.LeaderlessAfter) {
+			return "LeaderUnhealthy"
+		}
 		return ""
 	case t.electedWhileFailing:
 		return "SoleUnhealthy"

@@ -123,8 +123,8 @@ groups:
         annotations:
           summary: "A command for {{ $labels.group }}/{{ $labels.component }} was not carried out"
           description: >-
-            A transfer found no candidate to take over, or a command was not approved in time. `journald check` has the reason. Repeat the
-            command if it is still needed. The alert clears after an hour.
+            A transfer found no candidate to take over, was ignored by the leader or was ended by a pause, or a command was not approved in
+            time. `journald check` has the reason. Repeat the command if it is still needed. The alert clears after an hour.
       - alert: YieldIgnored
         expr: 'max without (name) (journald:alerts_open{name="YieldIgnored"})'
         labels: {severity: warning}
@@ -178,10 +178,11 @@ groups:
         expr: 'max without (name) (journald:alerts_open{name="LeaderUnhealthy"})'
         labels: {severity: critical}
         annotations:
-          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks but still leads"
+          summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks, but stays or keeps returning"
           description: >-
-            The group is paused, an operator has forced a transfer to this leader, or the leader ignores the request to step down. `journald
-            check {{ $labels.group }}` names the failing check and the next command.
+            The group is paused, an operator has forced a transfer to this leader, or the leader ignores the request to step down. Or it
+            does step down, but its elector keeps choosing it again. `journald check {{ $labels.group }}` names the failing check and the next
+            command.
       - alert: StandbyUnfit
         expr: 'max without (name) (journald:alerts_open{name="StandbyUnfit"})'
         labels: {severity: warning}
