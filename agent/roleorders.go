@@ -43,8 +43,12 @@ func (h *roleHooks) follow(ctx context.Context, session string, checksPass bool,
 	}
 }
 
+func (h *roleHooks) isYielding(session string) bool {
+	return h.order.Hook == "onYield" && h.order.Session == session
+}
+
 func (h *roleHooks) takeOut(ctx context.Context, session string, answer *api.LockResult) {
-	if h.order.Hook == "onYield" && h.order.Session == session && (answer.Successor == "" || answer.Successor == h.order.To) {
+	if h.isYielding(session) && (answer.Successor == "" || answer.Successor == h.order.To) {
 		return
 	}
 	n := h.newNotice("onYield", h.component, answer.Reason)

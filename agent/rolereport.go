@@ -43,6 +43,7 @@ type roleReporter struct {
 	checks    *participant.Checks
 	contact   *participant.Contact
 	hooks     roleHooks
+	expiry    orderExpiry
 
 	report     api.LockReport // the last one, with the cursor for the next
 	result     api.LockResult // journald's last answer about the report's session
@@ -100,7 +101,9 @@ func (a *Agent) newRoleReporter() (*roleReporter, error) {
 		checks:  participant.NewChecks(a.opts.Checks, a.logger),
 		contact: participant.NewContact(func() time.Duration { return time.Since(start) }),
 		hooks:   roleHooks{Agent: a, component: component},
-		report:  api.LockReport{Candidate: a.opts.Name, Address: a.opts.Address, Host: cmp.Or(os.Getenv("NODE_NAME"), host)},
+		report: api.LockReport{
+			Candidate: a.opts.Name, Address: a.opts.Address, Host: cmp.Or(os.Getenv("NODE_NAME"), host), CannotYield: a.opts.OnYield == nil,
+		},
 	}, nil
 }
 
@@ -251,9 +254,10 @@ func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wai
 	if err := r.contact.Note(ctx, failure); err != nil {
 		return 0, err
 	}
-	if failure != nil {
+	if hasExpired := r.hasOrderExpired(); failure != nil {
 		r.remark("journald has not taken the report, so it may show an outdated leader: " + failure.Error())
-		if r.contact.OrdersLast(time.Duration(r.standing.Load().Policy.Health.StaleAfter)) <= 0 {
+		isAway := r.contact.OrdersLast(time.Duration(r.standing.Load().Policy.Health.StaleAfter)) <= 0
+		if isAway || (hasExpired && r.hooks.isYielding(r.report.Session)) {
 			r.hooks.letIn(ctx)
 		}
 		return retryReportAfter, nil
