@@ -139,7 +139,7 @@ func TestUnfitHostThatPreemptsPages(t *testing.T) {
 		s.b.wins(40).ask()
 		reportFor(30*time.Second, s.a, s.b)
 		s.shows("b:1 LeaderFlapping LeaderUnhealthy")
-		require.Regexp(t, "a has won 10 times since .* while it was unhealthy: .*disk full", s.do("GET", "/v1/findings", "", "").body)
+		require.Regexp(t, "a has won 10 times since .* while it was unhealthy: .*disk full", s.why(""))
 		reportFor(35*time.Second, s.a, s.b)
 		s.shows("b:1 LeaderFlapping")
 	})

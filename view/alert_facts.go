@@ -40,13 +40,9 @@ func (d *decider) updateYieldIgnoredAlert() {
 	}
 
 	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
-		remedy := "Look at its log and, if it has an agent, at the onYield hook"
-		if d.group.YieldsByLockSeizure(d.component) {
-			remedy = "Look at journald's log: it needs the right to update the lock"
-		}
 		return fmt.Sprintf(
 			"%s was told to step down at %s and still leads. %s. A new transfer replaces the order",
-			t.Candidate, formatTime(t.Yield.Since), remedy)
+			t.Candidate, formatTime(t.Yield.Since), d.ignoredYieldRemedy())
 	})
 }
 

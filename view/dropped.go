@@ -20,6 +20,8 @@ type droppedOrder struct {
 	WithdrawnBy uint64 `json:"withdrawnBy,omitzero"`
 	// IsCanceled is set if an operator has called off this very order, which needs no alert.
 	IsCanceled bool `json:"canceled,omitzero"`
+	// IsExpired is set if the leader has not obeyed in time.
+	IsExpired bool `json:"expired,omitzero"`
 }
 
 func newDroppedOrder(kind string, sequence uint64, at time.Time, why string) *droppedOrder {

@@ -66,7 +66,7 @@ func (d *decider) expireYield() {
 	if y == nil || !d.hasListened(y.Since, lifetime, time.Duration(d.group.Policy.LeaderlessAfter)) {
 		return
 	}
-	why := fmt.Sprintf("%s has not stepped down within %s", d.component.Term.Candidate, lifetime)
+	why := fmt.Sprintf("%s has not stepped down within %s. %s", d.component.Term.Candidate, lifetime, d.ignoredYieldRemedy())
 	d.decidedEvents = []journal.Data{&journal.Reject{Sequence: y.order(), Order: newOrderFromJournald(why)}}
 	d.causeSequences = []uint64{y.Sequence}
 }
@@ -83,7 +83,8 @@ func (f *recordApplier) rejectTransfer(d *journal.Reject) judgement {
 	} else {
 		c.Handover.Transfer = nil
 	}
-	f.noteWithdrawal(c, d.Sequence, why).IsCanceled = d.Decision == nil
+	dropped := f.noteWithdrawal(c, d.Sequence, why)
+	dropped.IsCanceled, dropped.IsExpired = d.Decision == nil, d.Decision != nil
 	return f.appliedResult()
 }
 

@@ -223,6 +223,13 @@ func (d *decider) yieldBlockedReason(successor string) string {
 		d.group.Policy.Health.MaxYields, d.group.Policy.Health.Window)
 }
 
+func (d *decider) ignoredYieldRemedy() string {
+	if d.group.YieldsByLockSeizure(d.component) {
+		return "Look at journald's log: it needs the right to update the lock"
+	}
+	return "Look at its log and, if it has an agent, at the onYield hook"
+}
+
 // noteRestart dates the new process of a leader that was kept although it failed.
 func (f *recordApplier) noteRestart(k *Candidate) {
 	for _, c := range f.group.LedBy(k.Name) {

@@ -79,9 +79,9 @@ func TestYieldRules(t *testing.T) {
 			aLeads + "health a fail; decide; wait 75s; decide; revoke; grant b S2; confirm; health a pass; wait 60s; decide; health b fail", "yield a",
 		},
 		{"YieldIgnored: ends without a yield", aLeads + "transfer b; alert YieldIgnored; pause", "clear YieldIgnored"},
-		{"Withdrawal: a transfer expires", aLeads + "transfer b; decide; wait 75s", "reject, alert OrderDropped"},
+		{"Withdrawal: a transfer expires", aLeads + "transfer b; decide; wait 75s", "reject"},
 		{"Withdrawal: not by older rules", "takeover 10; " + aLeads + "transfer b; decide; pause; wait 75s", "alert YieldIgnored"},
-		{"Withdrawal: one from before the upgrade", "takeover 10; " + aLeads + "transfer b; decide; takeover 11; pause", "alert OrderDropped"},
+		{"Withdrawal: one from before the upgrade", "takeover 10; " + aLeads + "transfer b; decide; takeover 11; wait 75s", "reject"},
 		{"YieldIgnored: ends without a term", aLeads + "revoke; alert YieldIgnored", "clear YieldIgnored"},
 	})
 }
@@ -101,7 +101,7 @@ func TestYieldRecordsNeedTheirTerm(t *testing.T) {
 
 // The transfer that asked for it has not raised the version either.
 func TestYieldReplacingAnotherKeepsTheVersion(t *testing.T) {
-	s := playScript(t, aLeads+"join c; transfer b; decide; wait 75s; decide; transfer c")
+	s := playScript(t, "takeover 10; "+aLeads+"join c; transfer b; decide; wait 75s; decide; transfer c")
 	before := s.group().Version
 	require.NoError(t, s.Play(fmt.Sprintf("yield c cause=[%d]", s.View.Sequence())))
 	require.Equal(t, "c", s.web().Term.Yield.To)

@@ -99,7 +99,11 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 		return yieldProgress(term), nil
 	case isOldTerm && (tp.isNewOrder || wasDroppedIn(c)):
 		// The order was dropped before its yield, or withdrawn after it.
-		return "", tp.failureProblem(result, whyDropped(c))
+		problem := tp.failureProblem(result, whyDropped(c))
+		if wasDroppedIn(c) && c.Handover.Dropped.IsExpired {
+			problem.Type = api.ProblemPrefix + "expired"
+		}
+		return "", problem
 	case !tp.isExpectedLeader(term.Candidate):
 		return "", tp.failureProblem(result,
 			term.Candidate+" holds the term, as epoch "+strconv.FormatUint(term.Epoch, 10)+
@@ -158,7 +162,7 @@ func yieldProgress(term *view.Term) string {
 }
 
 // failureProblem returns the error for a transfer that has failed.
-func (tp *transferProgress) failureProblem(result *api.Order, why string) error {
+func (tp *transferProgress) failureProblem(result *api.Order, why string) *api.Error {
 	problem := api.NewError(http.StatusConflict, "overtaken",
 		fmt.Sprintf("the order of record %d failed: %s", tp.sequence, why))
 	problem.Events = []api.Ack{result.Ack}

@@ -344,6 +344,8 @@ func (o *operatorCommand) send(
 	case isProblem && p.Type == api.ProblemPrefix+"refused":
 		p.Detail = o.refusalText(p)
 		return nil, cli.NegativeAnswer(err)
+	case isProblem && p.Type == api.ProblemPrefix+"expired": // a timeout after which nothing is left to wait for
+		return nil, &cli.ExitError{Code: cli.ExitTimeout, Err: err}
 	case isProblem && len(p.Events) > 0 && code == cli.ExitTimeout:
 		// The order is stored. Only the wait for its effect has timed out.
 		return nil, fmt.Errorf("%w\nto continue waiting, repeat the command with --id %s%s",
