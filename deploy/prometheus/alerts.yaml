@@ -181,8 +181,8 @@ groups:
           summary: "The leader of {{ $labels.group }}/{{ $labels.component }} fails its checks, but stays or keeps returning"
           description: >-
             The group is paused, an operator has forced a transfer to this leader, or the leader ignores the request to step down. Or it
-            does step down, but its elector keeps choosing it again. `journald check {{ $labels.group }}` names the failing check and the next
-            command.
+            does step down, but its elector keeps choosing it again. `journald check {{ $labels.group }}` names the failing check
+            and the next command.
       - alert: StandbyUnfit
         expr: 'max without (name) (journald:alerts_open{name="StandbyUnfit"})'
         labels: {severity: warning}

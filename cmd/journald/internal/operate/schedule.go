@@ -25,7 +25,7 @@ func (o *operatorCommand) addScheduleFlags(c *cobra.Command) {
 	o.at.Direction = when.Future
 	c.Flags().Var(&o.at, "at", "schedule it for `WHEN`: 18:00, \"tomorrow 08:00\", 2h or RFC 3339")
 	c.Flags().BoolVar(&list, "list", false, "list the scheduled transfers, also of a group or of all")
-	c.Flags().BoolVar(&cancel, "cancel", false, "withdraw the transfer that is under way in an external election, or else cancel the scheduled one")
+	c.Flags().BoolVar(&cancel, "cancel", false, "withdraw the running transfer of an external election, or else the scheduled one")
 	c.MarkFlagsMutuallyExclusive("at", "list", "cancel", "wait")
 	c.MarkFlagsMutuallyExclusive("to", "list", "cancel")
 
