@@ -11,6 +11,20 @@ import (
 )
 
 // The leader's onYield has no effect, and then the agent is restarted without it (rule Withdrawal).
+func TestTransferExpiresWhileJournaldIsAway(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		r := newRegistry(t)
+		r.restart()
+		a := r.electing("a", "leads 1")
+		r.electing("b", "stands by")
+		r.play("wait 15s; alice transfer shop/web --reason now; wait 2s")
+		require.NoError(t, r.journald.Close())
+		require.Equal(t, "onYield", a.calledHooks())
+		r.play("wait 75s") // less than staleAfter
+		require.Equal(t, "onYield onFit", a.calledHooks())
+	})
+}
+
 func TestTransferUnderRoleIsCanceledOrRefused(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRegistry(t)

@@ -152,11 +152,14 @@ func TestAgentReportsARole(t *testing.T) {
 			require.Contains(t, r.request("alice", "GET", "/v1/groups/shop/components/web/leader?candidate=b", ""), `"ready":"true"`)
 		},
 		"a slow or failed answer is harmless, and a hang pages": func(_ *testing.T, r *registry, a, _ *electing) {
-			for _, role := range []string{"hangs", "fails", "leads 1"} {
+			for _, role := range []string{"hangs", "fails"} {
 				a.says(role)
 				r.play("wait 8s")
-				r.shows("a: led")
+				r.shows("a: unknown")
 			}
+			a.says("leads 1")
+			r.play("wait 2s")
+			r.shows("a: led")
 			a.says("hangs")
 			r.play("wait 100s")
 			r.shows("a: unknown LeaderSilent")
@@ -198,7 +201,7 @@ func TestAgentReportsARole(t *testing.T) {
 			a.says("fails")
 			a.startAgent()
 			r.play("wait 20s")
-			r.shows("a: led")
+			r.shows("a: unknown")
 		},
 		"an unhealthy leader yields after failureThreshold runs": func(t *testing.T, r *registry, a, b *electing) {
 			r.electing("c", "stands by")

@@ -113,7 +113,9 @@ func (w *witness) follow(events <-chan watch.Event) {
 
 func (w *witness) checkUpdate(cm *corev1.ConfigMap) {
 	w.latest = cm
-	w.updates++
+	if w.updates++; w.updates == 1 && len(cm.Data) == 0 {
+		return // an object is created without a fence and a leader
+	}
 	fence, err := fenceOf(cm)
 	if err != nil || fence < w.fence {
 		w.violations = append(w.violations,

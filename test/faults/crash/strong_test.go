@@ -58,8 +58,8 @@ func TestStrongReadsOnExternalServers(t *testing.T) {
 	start := func(name, systemUser string) string {
 		file := filepath.Join(t.TempDir(), "journald.yaml")
 		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil,
-			"{instance: %s, nats: {url: %q, replicas: 3, maxBytes: 256MiB, credentials: %q, systemCredentials: %q}}",
-			name, nodes.URL(), user, systemUser), 0o600))
+			"{instance: %s, nats: {url: %q, replicas: 3, maxBytes: 256MiB, credentials: %q, systemCredentials: %q, assumeSync: %t}}",
+			name, nodes.URL(), user, systemUser, systemUser == ""), 0o600))
 		return bin.Start(t, "--config", file, "--data", t.TempDir()).URL()
 	}
 	writer, reader := start("a", ""), start("b", systemUser)

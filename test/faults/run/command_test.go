@@ -75,8 +75,9 @@ func TestLastCandidateWarnsOfThePage(t *testing.T) {
 func TestFullJournalIsNamed(t *testing.T) {
 	t.Parallel()
 	u := userOf(t, serve(t, "nats: {maxBytes: 4MiB}"))
-	for filler := 60_000; filler > 10; {
-		if code, _ := u.try("publish join noise candidate=n incarnation=1 components=x address=" + strings.Repeat("x", filler)); code != 0 {
+	for group, filler := 0, 60_000; filler > 10; group++ { // one group can't fill it
+		join := fmt.Sprintf("publish join noise-%d candidate=n incarnation=1 components=x address=%s", group, strings.Repeat("x", filler))
+		if code, _ := u.try(join); code != 0 {
 			filler /= 2
 		}
 	}
