@@ -198,9 +198,9 @@ func TestWriterTakesALockOnceForEachYield(t *testing.T) {
 	h.advance(minRetryWait)
 	require.Equal(t, "rest", h.finishPush(core, Receipt{}, ErrPermanent).Object.Component, "also if the target can't be connected")
 	core.opts.PerComponent = connected
-	h.advance(2 * time.Minute)
-	h.finishPush(core, Receipt{}, ErrPermanent)
 	require.Empty(t, core.writes)
+	h.advance(2 * time.Minute)
+	require.Empty(t, core.writes, "the transfer has expired")
 
 	transfer("second")
 	require.Equal(t, "jm-1", h.finishPush(core, written, nil).Document.Reelect, "a new yield ends the backoff")

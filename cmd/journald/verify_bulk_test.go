@@ -186,8 +186,8 @@ func TestVerifyRedactedFile(t *testing.T) {
 	require.Equal(t, cli.ExitOK, r.code, r.out+r.err)
 	require.Regexp(t, `; \d+ records redacted, so their content can't be checked`, r.err)
 	for _, command := range [][]string{{"verify"}, {"proof", "2"}} {
-		args := append(command, "--file", "-", "--checkpoint", l.keepCheckpoint(500, l.key), "--key", l.key.Verifier())
-		r = call(t.Context(), text, nil, args...)
+		r = call(t.Context(), text, nil,
+			append(command, "--file", "-", "--checkpoint", l.keepCheckpoint(500, l.key), "--key", l.key.Verifier())...)
 		require.Equal(t, cli.ExitUsage, r.code, r.out+r.err)
 		require.Contains(t, r.err, "use an export without --redact")
 	}

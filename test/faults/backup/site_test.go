@@ -121,7 +121,7 @@ func (s *site) spawn(m *member, env []string, program string, args ...string) {
 	log, err := os.OpenFile(s.path(m.name+".log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	require.NoError(s.t, err)
 	cmd, ended := exec.Command(program, args...), make(chan struct{})
-	cmd.Env, cmd.Stderr = append(env, "HOME="+s.t.TempDir()), log
+	cmd.Env, cmd.Stderr = append([]string{"HOME=" + s.t.TempDir()}, env...), log
 	testenv.Leash(cmd)
 	require.NoError(s.t, errors.Join(cmd.Start(), log.Close()))
 	m.cmd, m.ended = cmd, ended

@@ -108,7 +108,7 @@ func (r *checkpointReader) printNewest(ctx context.Context, savePath, olderPath 
 	var older *seal.Checkpoint
 	if olderPath != "" {
 		var err error
-		if older, err = r.readCheckpoint(ctx, olderPath); err != nil {
+		if older, err = r.readCheckpoint(olderPath); err != nil {
 			return err
 		}
 	}
@@ -274,7 +274,7 @@ func noteError(err error) error {
 // readCheckpoint reads a checkpoint from a file. The file has the signed text,
 // or the output of -o json. It needs the auditor's keys, since those that a
 // server or an export offers could be a forger's.
-func (r *checkpointReader) readCheckpoint(ctx context.Context, file string) (*seal.Checkpoint, error) {
+func (r *checkpointReader) readCheckpoint(file string) (*seal.Checkpoint, error) {
 	text, err := utf8text.ReadFile(file)
 	if err != nil {
 		return nil, cli.UsageError(fmt.Errorf("read the checkpoint: %w", err))

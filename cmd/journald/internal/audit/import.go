@@ -84,7 +84,8 @@ func newImport(p *cli.Process) *cobra.Command {
 			if isComplete {
 				resumeCommand += " --complete"
 			}
-			return importFile(c.Context(), p, effective, args[0], resumeCommand, isComplete)
+			im := &importRun{Process: p, resumeCommand: resumeCommand}
+			return im.storeFile(c.Context(), effective, args[0], isComplete)
 		},
 	}
 
@@ -94,17 +95,14 @@ func newImport(p *cli.Process) *cobra.Command {
 	return c
 }
 
-// importFile stores the records of an exported file in the configured journal.
-// resumeCommand is shown to the user after an interruption.
-func importFile(
-	ctx context.Context, p *cli.Process, effective *config.Effective, file, resumeCommand string, isComplete bool,
-) error {
+// storeFile stores the records of an exported file in the configured journal.
+func (im *importRun) storeFile(ctx context.Context, effective *config.Effective, file string, isComplete bool) error {
 	if file == "-" {
 		return cli.UsageError(errors.New("import needs a file: it reads the file several times, " +
 			"and standard input can be read only once"))
 	}
 
-	source := p.ReaderOf(file)
+	source := im.ReaderOf(file)
 	manifest, err := source.Manifest(ctx)
 	switch {
 	case err != nil:
@@ -120,19 +118,13 @@ func importFile(
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(p.Err, oldHeartbeats)
+	fmt.Fprintln(im.Err, oldHeartbeats)
 	reader := &hashedReader{Reader: source}
-	im := &importRun{
-		Process:       p,
-		skipped:       skipped,
-		last:          manifest.Last,
-		printWarning:  reader.printHashWarning,
-		resumeCommand: resumeCommand,
-	}
+	im.skipped, im.last, im.printWarning = skipped, manifest.Last, reader.printHashWarning
 	if err := im.store(ctx, effective, reader); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.Err, "Imported: %s, root %s.\n", cli.Plural(im.total(), "record"), source.End().Root)
+	fmt.Fprintf(im.Err, "Imported: %s, root %s.\n", cli.Plural(im.total(), "record"), source.End().Root)
 	return nil
 }
 

@@ -74,7 +74,7 @@ func (p *proofCommand) run(ctx context.Context, sequence uint64) error {
 	query := ""
 	if p.checkpoint != "" {
 		var err error
-		if c, err = p.readCheckpoint(ctx, p.checkpoint); err != nil {
+		if c, err = p.readCheckpoint(p.checkpoint); err != nil {
 			return err
 		}
 		if err := p.checkCovered(c, sequence); err != nil {
@@ -167,7 +167,7 @@ func (p *proofCommand) runOnFile(ctx context.Context, sequence uint64) error {
 	var c *seal.Checkpoint
 	if p.checkpoint != "" {
 		var err error
-		if c, err = p.readCheckpoint(ctx, p.checkpoint); err != nil {
+		if c, err = p.readCheckpoint(p.checkpoint); err != nil {
 			return err
 		}
 		if err := p.checkCovered(c, sequence); err != nil {

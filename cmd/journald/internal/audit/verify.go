@@ -107,7 +107,7 @@ func (v *verifyCommand) run(ctx context.Context) error {
 	}
 
 	v.violations = &violationPrinter{out: v.Out, format: v.format}
-	saved, err := v.checkpointFlagClaims(ctx)
+	saved, err := v.checkpointFlagClaims()
 	if err != nil {
 		return err
 	}

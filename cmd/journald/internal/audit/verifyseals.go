@@ -23,12 +23,12 @@ import (
 //
 // A checkpoint that none of the auditor's keys has signed is reported as a
 // violation, and yields no claims.
-func (v *verifyCommand) checkpointFlagClaims(ctx context.Context) ([]verify.Claim, error) {
+func (v *verifyCommand) checkpointFlagClaims() ([]verify.Claim, error) {
 	if v.checkpoint == "" {
 		return nil, nil
 	}
 
-	c, err := v.checkpoints.readCheckpoint(ctx, v.checkpoint)
+	c, err := v.checkpoints.readCheckpoint(v.checkpoint)
 	if len(v.checkpoints.keys) > 0 && (errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, seal.ErrAltered)) {
 		v.violations.add(verify.Violation{Rule: ruleKey, Detail: err.Error()})
 		return nil, nil

@@ -129,7 +129,9 @@ func (g *workGuard) dismiss(ended <-chan error) {
 	defer frozen.Stop()
 	_ = g.orders.SetWriteDeadline(time.Time{}) // the kill ends the write
 	g.send(order{IsLast: true})
-	<-ended
+	if err := <-ended; err != nil {
+		g.Logger.Warn("the guard did not end by itself", "error", err)
+	}
 }
 
 // GuardWork is the work of the guard's process, which must exit afterwards. If its parent dies or misses a deadline,
