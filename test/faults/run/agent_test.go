@@ -111,6 +111,18 @@ func TestRestartedAgentWaitsForTheOldGuard(t *testing.T) {
 	h.awaitCalls("a works", "a stops", "a works")
 }
 
+func TestFrozenAgentStopsNoWorkOfItsSuccessor(t *testing.T) {
+	h := newHooks(t, "9s")
+	a := h.agent("a", "true")
+	h.awaitCalls("a works")
+	a.signal(syscall.SIGSTOP)
+	a.says("its guard has called onRevoked")
+	h.agent("a", "true").says("waiting for the guard")
+	a.signal(syscall.SIGTERM)
+	a.signal(syscall.SIGCONT)
+	h.awaitCalls("a works", "a stops", "a stops", "a works")
+}
+
 func TestRestartedAgentTakesOverFromAFailingGuard(t *testing.T) {
 	h := newHooks(t, "1h")
 	a := h.agent("a", "exit 1")

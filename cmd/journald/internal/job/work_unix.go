@@ -154,7 +154,9 @@ func GuardWork(args []string, stop func(will []byte) bool) error {
 
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go func() { // ends with the process
+	parentIsDone := make(chan struct{})
+	go func() {
+		defer close(parentIsDone)
 		if saysGoodbye(orders) {
 			cancel()
 		}
@@ -165,6 +167,7 @@ func GuardWork(args []string, stop func(will []byte) bool) error {
 			break
 		}
 	}
+	<-parentIsDone // a frozen one stops the work again when it wakes, so the post must keep its successor out
 	return nil
 }
 
