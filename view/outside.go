@@ -133,7 +133,9 @@ func (d *decider) waitsForOutsideLock() bool {
 		held = last.Period().Until
 	}
 	for _, claim := range c.outsideClaims() {
-		held = maxTime(held, claim.Heard)
+		if held = maxTime(held, claim.Heard); !claim.IsOver { // renewals that follow within an interval are not stored
+			held = maxTime(held, claim.Heard.Add(time.Duration(d.group.Policy.Lease.RenewEvery)))
+		}
 	}
 	return !held.IsZero() && !d.hasLapsedOutside(held)
 }

@@ -12,7 +12,7 @@ steps:
   - grant: {component: web, candidate: old-2, session: S2}
   - advance: 12s
   - grant: {component: web, candidate: old-2, session: S2}
-  - advance: 12s
+  - advance: 17s # a renewal may have followed the one that is stored
   - expect: {without: [revoke], view: {web: {phase: vacant}}, alerts: [NoLeader]}
   - advance: 4s
   - expect: {view: {web: {candidate: new-1}}}
