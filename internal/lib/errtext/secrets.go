@@ -10,28 +10,32 @@ import (
 
 // HideSecrets removes secrets from the reasons and errors of an event, since the journal can't forget them.
 func HideSecrets(data journal.Data) {
+	hide := redact.Secrets
+	if _, isWithdraw := data.(*journal.Withdraw); isWithdraw || journal.OrderOf(data) != nil {
+		hide = redact.Prose
+	}
 	for _, text := range reasons(data) {
-		if hidden := hideSecrets(*text); hidden != *text { // others may be reading a text that has none
+		if hidden := hideSecrets(*text, hide); hidden != *text { // others may be reading a text that has none
 			*text = eventtext.Shorten(hidden, eventtext.MaxBytes) // a mask may be longer than its secret
 		}
 	}
 }
 
 // hideSecrets keeps the identity of a witness, such as token:alice, which looks like a secret.
-func hideSecrets(text string) string {
+func hideSecrets(text string, hide func(string) string) string {
 	if text == "" {
 		return ""
 	}
 	const witness = ", as witnessed by token:"
 	before, after, isWitnessed := strings.Cut(text, witness)
 	if !isWitnessed {
-		return redact.Secrets(text)
+		return hide(text)
 	}
 	name, rest, hasRest := strings.Cut(after, ": ")
 	if !hasRest || strings.ContainsAny(name, " \n") {
-		return redact.Secrets(text)
+		return hide(text)
 	}
-	return redact.Secrets(before) + witness + redact.Tokens(name) + ": " + redact.Secrets(rest)
+	return hide(before) + witness + redact.Tokens(name) + ": " + hide(rest)
 }
 
 func reasons(data journal.Data) []*string {

@@ -29,6 +29,15 @@ func TestEveryReasonLosesItsSecrets(t *testing.T) {
 	}
 }
 
+func TestOrderKeepsItsLinks(t *testing.T) {
+	const kept = "basic maintenance, see https://bugs.example/show?id=4711"
+	pause := &journal.Pause{Order: journal.Order{
+		Reason: kept + "&sig=abc and Basic dXNlcjpwdw== at https://hooks.slack.com/services/T0/B0/abc",
+	}}
+	errtext.HideSecrets(pause)
+	require.Equal(t, kept+"&sig=*** and Basic *** at https://hooks.slack.com/services/***", pause.Reason)
+}
+
 // A server must not tell its clients whether their texts have one of its own secrets.
 func TestOnlyOwnErrorsLoseTheSecretsOfTheEnvironment(t *testing.T) {
 	t.Setenv("REDIS_PASSWORD", "hunter2")

@@ -54,7 +54,8 @@ const argument = `(?:"[^"]*"|'[^']*'|[^\s"'])+`
 var passwordPatterns = []*regexp.Regexp{
 	// Authorization: Bearer x, and other credentials in HTTP headers.
 	regexp.MustCompile(`(?i)(\bauthorization: *(?:bearer|basic|token|apikey|negotiate) +)[\w.~+/=-]+`),
-	regexp.MustCompile(`(?i)(\b(?:bearer|basic)\s+)[\w.~+/=-]{6,}`),
+	regexp.MustCompile(`(?i)(\bbearer\s+)[\w.~+/=-]{6,}`),
+	regexp.MustCompile(`(\b(?i:basic)\s+)[A-Za-z][a-z]*[A-Z0-9+/][\w+/=]{3,}`), // base64, and no word
 	regexp.MustCompile(`(?i)(\bcookie: *)[\w.-]+=[^\r\n"']*`),
 
 	// password=x, "token": "x", DB_PASS=x and --api-key x.
@@ -62,6 +63,10 @@ var passwordPatterns = []*regexp.Regexp{
 		`(?i)((?:passw(?:or)?d|passphrase|pwd|secret|token|credentials?|(?:api|access|private|account)[_-]?key)[\w-]*\\?["']?\s*[:=]\s*` +
 			`|(?:(?:\b|_)pass|_pw|_auth|_key)=|-pass(?:in|out) +pass:` +
 			`|--?[\w-]*(?:password|secret|token|key)\s+|--pass +)` + value),
+
+	// Signed links, and the webhooks of Slack.
+	regexp.MustCompile(`(?i)([?&](?:[\w-]*(?:sig|signature)|key|code|auth)=)` + value),
+	regexp.MustCompile(`(\bhooks\.slack\.com/\w+/)[\w/]+`),
 
 	// <password>x</password>, and SQL's PASSWORD 'x' and IDENTIFIED BY 'x'.
 	regexp.MustCompile(`(?i)(<[\w:-]*(?:password|secret|token)>)[^<]+`),
@@ -82,8 +87,13 @@ var userPattern = regexp.MustCompile(`[^\s/:@"'=(]+:[^\s/@"']+@`)
 // Secrets hides passwords and tokens in a text. Beyond [URLs] and [Tokens] it
 // hides the values in queries, and everything that follows a word or a flag for
 // a password. Use it for the output of other programs.
-func Secrets(text string) string {
-	text = hideURLs(Tokens(text), true)
+func Secrets(text string) string { return hidePasswords(hideURLs(Tokens(text), true)) }
+
+// Prose is [Secrets] for a text that a person has written. It keeps the
+// other values in queries, so that a link to a ticket still leads there.
+func Prose(text string) string { return hidePasswords(URLs(Tokens(text))) }
+
+func hidePasswords(text string) string {
 	for _, pattern := range passwordPatterns {
 		text = pattern.ReplaceAllString(text, "${1}"+mask)
 	}
