@@ -135,6 +135,22 @@ func TestDefaultDataIsNotLeftBehind(t *testing.T) { //nolint:paralleltest // it 
 	serves()
 }
 
+func TestLostDataDirectoryKeepsItsFile(t *testing.T) {
+	t.Parallel()
+	home, data, address := t.TempDir(), filepath.Join(t.TempDir(), "data"), testenv.FreeAddresses(t, 1)[0]
+	file := filepath.Join(home, "journald.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("defaults: {policy: {lease: {duration: 1m}}}"), 0o600))
+	readsTheFile := func(args ...string) bool {
+		s := serveAs(t, home, 0, append(args, "--listen", address)...)
+		require.Zero(t, s.end(cli.ErrTerminated))
+		return strings.Contains(s.log.String(), "reading the configuration file of the last start")
+	}
+	require.False(t, readsTheFile("--data", data, "--config", file))
+	require.NoError(t, os.RemoveAll(data))
+	require.True(t, readsTheFile("--data", data))
+	require.False(t, readsTheFile("--data", t.TempDir()), "another directory")
+}
+
 func TestStartWithoutConfigReadsTheLastFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

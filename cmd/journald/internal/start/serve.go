@@ -83,7 +83,7 @@ func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effe
 	notes := notesOf(p, effective)
 	c.MayHavePredecessor = notes.mayHavePredecessor
 	c.Ready = func(n *node.Node) {
-		if err := errors.Join(notes.write(n.Address()), noteConfigFile(sources, effective)); err != nil {
+		if err := errors.Join(notes.write(n.Address(), sources), noteConfigFile(sources, effective)); err != nil {
 			c.Logger.WarnContext(ctx, "a slip at the next start may go unnoticed", "error", err)
 		}
 		printWelcome(ctx, p, n, effective, c.Logger)
