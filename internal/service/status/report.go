@@ -217,7 +217,7 @@ func (s *Sampler) faultOf(stream *api.Stream) string {
 	case n < stream.Wanted && s.opts.Replicas < stream.Wanted:
 		return fmt.Sprintf("%d of %d copies exist: set nats.replicas to %[2]d", n, stream.Wanted)
 	case n < stream.Wanted:
-		return fmt.Sprintf("%d of %d copies exist: each needs a running server", n, stream.Wanted)
+		return fmt.Sprintf("%d of %d copies exist: each needs a running server, or a lower nats.replicas", n, stream.Wanted)
 	case stream.Reachable() < n:
 		return fmt.Sprintf("%d of %d copies are reachable", stream.Reachable(), n)
 	}
