@@ -62,10 +62,13 @@ func play(t *testing.T, hosts []*host, sys system) {
 	s := &site{system: sys, t: t, hosts: hosts, dir: t.TempDir()}
 	s.startJournald()
 	for _, h := range hosts {
-		h.programs, h.agent = s.start(h), s.startAgent(h)
+		h.programs = s.start(h)
 	}
 	if s.initiate != nil {
 		slowly.Until(t, "the system is set up", s.initiate)
+	}
+	for _, h := range hosts {
+		h.agent = s.startAgent(h)
 	}
 
 	leader := s.settle()
