@@ -37,6 +37,8 @@ type roleAnswer struct {
 	lock *journal.Lock // with the revision in that text, or nil
 	err  error         // why the program is down, or its role not known
 	why  string        // the answer that makes it a standby, for the log
+
+	hangs bool // the question has timed out
 }
 
 // roleProbe asks a program whether it leads. docs/guides/report-a-role.md has the meaning of each outcome.
@@ -52,7 +54,7 @@ func (p *roleProbe) run(ctx context.Context) roleAnswer {
 	defer cancel()
 	a := p.ask(ctx)
 	if ctx.Err() != nil { // on Windows a killed program exits with 1
-		return roleAnswer{role: roleUnknown, err: fmt.Errorf("it has not answered within %s", p.deadline)}
+		return roleAnswer{role: roleUnknown, hangs: true, err: fmt.Errorf("it has not answered within %s", p.deadline)}
 	}
 	if a.role != roleLeader || p.revision == nil {
 		return a

@@ -152,17 +152,25 @@ func (r *roleReporter) resume() {
 		return
 	}
 	r.report.Incarnation, r.isJoined = withoutCount(s.Incarnation), true
-	for _, t := range s.Terms {
+	if t := r.openTerm(); t != nil {
+		r.report.Session, r.hooks.mayBeOut = withoutCount(t.Session), true
+	}
+}
+
+// openTerm returns the program's term in the journal, or nil.
+func (r *roleReporter) openTerm() *client.Term {
+	for _, t := range r.standing.Load().Terms {
 		if t.Component == r.component && !t.Released {
-			r.report.Session, r.hooks.mayBeOut = withoutCount(t.Session), true
+			return &t
 		}
 	}
+	return nil
 }
 
 func (r *roleReporter) loop(ctx context.Context) error {
 	var answer roleAnswer
 	for nextQuestion := time.Now(); ; {
-		if !time.Now().Before(nextQuestion) || (answer.role == roleLeader && !r.isSteadyLeader()) {
+		if !time.Now().Before(nextQuestion) || !r.mayRepeat(&answer) {
 			nextQuestion = time.Now().Add(r.opts.role.period)
 			answer = r.opts.role.run(ctx)
 		}
@@ -178,9 +186,14 @@ func (r *roleReporter) loop(ctx context.Context) error {
 	}
 }
 
-// isSteadyLeader reports whether an old yes may be repeated. If the journal has another leader or
-// awaits a handover, it could displace the successor or raise TwoHolders, so the program is asked again.
-func (r *roleReporter) isSteadyLeader() bool { return r.result.Epoch != 0 && !r.result.StepDown }
+// mayRepeat reports whether the program's last answer may be sent again. If the journal has another leader or awaits
+// a handover, an old yes could displace the successor or raise TwoHolders. If it has none, an old no could hide the successor.
+func (r *roleReporter) mayRepeat(a *roleAnswer) bool {
+	if a.role == roleLeader {
+		return r.result.Epoch != 0 && !r.result.StepDown
+	}
+	return a.role != roleStandby || r.result.Cursor == "" || r.result.Leader != nil
+}
 
 func (r *roleReporter) logRole(a *roleAnswer) {
 	switch {
@@ -199,10 +212,11 @@ func (r *roleReporter) logRole(a *roleAnswer) {
 // orders. It returns the longest pause before the next report, and an error if a retry is futile.
 func (r *roleReporter) passOn(ctx context.Context, a *roleAnswer, wait time.Duration) (pause time.Duration, _ error) {
 	checks := r.prepareReport(a)
-	if r.report.Session == "" && !r.isJoined && r.report.Unchecked {
-		return checkAgainAfter, nil // it would pass for a standby without checks, which a transfer accepts
+	// A new standby would pass for one without checks. One that returns would be offered the lead for the health that it once had.
+	if r.report.Session == "" && r.report.Unchecked && (!r.isJoined || (checks.IsPending && r.openTerm() == nil)) {
+		return checkAgainAfter, nil
 	}
-	return r.send(ctx, checks, wait)
+	return r.send(ctx, checks.Passes && !a.hangs, wait)
 }
 
 // prepareReport puts an answer of the program into the report, with the state of the checks, which it returns.
@@ -213,6 +227,8 @@ func (r *roleReporter) prepareReport(a *roleAnswer) participant.Summary {
 	switch report.Unhealthy, report.Unknown = checks.Fault, ""; {
 	case a.err != nil && leads:
 		report.Unknown = errtext.Reason(a.err)
+	case a.role == roleDown:
+		report.Unhealthy = "its program is down: " + errtext.Reason(a.err)
 	case a.err != nil:
 		report.Unhealthy = "its program gives no usable answer: " + errtext.Reason(a.err)
 	}
@@ -249,7 +265,7 @@ func (r *roleReporter) post(ctx context.Context, wait time.Duration) (*api.LockR
 	return answer, err
 }
 
-func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wait time.Duration) (pause time.Duration, _ error) {
+func (r *roleReporter) send(ctx context.Context, seemsFit bool, wait time.Duration) (pause time.Duration, _ error) {
 	answer, failure := r.post(ctx, wait)
 	if err := r.contact.Note(ctx, failure); err != nil {
 		return 0, err
@@ -268,7 +284,7 @@ func (r *roleReporter) send(ctx context.Context, checks participant.Summary, wai
 	} else {
 		r.remark(answer.Warning)
 	}
-	r.hooks.follow(ctx, r.report.Session, checks.Passes, answer)
+	r.hooks.follow(ctx, r.report.Session, seemsFit, answer)
 	return time.Duration(answer.AskAgainInMs) * time.Millisecond, nil
 }
 

@@ -40,9 +40,11 @@ func (d *decider) updateYieldIgnoredAlert() {
 	}
 
 	d.raiseAlert(alertYieldIgnored, t.Yield.Sequence, func() string {
-		return fmt.Sprintf(
-			"%s was told to step down at %s and still leads. %s. A new transfer replaces the order",
-			t.Candidate, formatTime(t.Yield.Since), d.ignoredYieldRemedy())
+		remedy := d.ignoredYieldRemedy() + ". A new transfer replaces the order"
+		if k := d.group.Candidates[t.Candidate]; k != nil && k.CannotYield() {
+			remedy = "Its agent lacks the hook onYield, so add that, or move the lead with the program's own tools"
+		}
+		return fmt.Sprintf("%s was told to step down at %s and still leads. %s", t.Candidate, formatTime(t.Yield.Since), remedy)
 	})
 }
 

@@ -120,6 +120,22 @@ func TestUnfitHostStaysOutUntilItIsNeeded(t *testing.T) {
 			isOut(r, a)
 			r.shows("a b: led")
 		},
+		"a host that returns unhealthy is offered nothing": func(t *testing.T, r *registry, a, b *electing) {
+			b.losesPower()
+			returnsWithin(r, a, "50s")
+			b.change(func() { b.role, b.ill, b.checkTime = "stands by", true, 2*time.Second })
+			b.startAgent()
+			r.play("wait 1m")
+			require.Equal(t, "onYield onFit", a.calledHooks(), r.try("root replay").out)
+		},
+		"a host that returns healthy takes over at once": func(t *testing.T, r *registry, a, b *electing) {
+			b.losesPower()
+			returnsWithin(r, a, "25s")
+			b.says("stands by")
+			b.startAgent()
+			r.play("wait 5s")
+			require.Equal(t, "onYield onFit onYield", a.calledHooks(), r.try("root replay").out)
+		},
 		"after a restore": func(_ *testing.T, r *registry, a, _ *electing) {
 			r.backUp()()
 			r.play("wait 2m")

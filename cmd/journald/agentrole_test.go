@@ -246,6 +246,26 @@ func TestAgentReportsARole(t *testing.T) {
 			r.play("wait 15s")
 			r.shows("a c b: led")
 		},
+		"a long period hides no successor": func(_ *testing.T, r *registry, a, _ *electing) {
+			c := r.electingWith(strings.Replace(withRole, "kind: http,", "kind: http, period: 60s,", 1), "c", "stands by")
+			r.play("wait 15s")
+			a.says("stands by")
+			c.says("leads 2")
+			r.play("wait 8s")
+			r.shows("a c: led")
+		},
+		"a program that hangs is not let back in": func(t *testing.T, r *registry, a, b *electing) {
+			r.play("wait 15s; alice transfer shop/web --reason test; wait 2s")
+			a.says("stands by")
+			b.says("leads 2")
+			r.play("wait 3s")
+			a.says("hangs")
+			r.play("wait 100s")
+			require.Equal(t, "onYield", a.calledHooks())
+			a.says("stands by")
+			r.play("wait 10s")
+			require.Equal(t, "onYield onFit", a.calledHooks())
+		},
 		"a former leader does not displace its successor": func(t *testing.T, r *registry, _, b *electing) {
 			b.says("leads 2")
 			r.play("wait 30s")

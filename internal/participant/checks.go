@@ -114,8 +114,9 @@ func (c *Checks) Failed() []health.Result {
 
 // Summary is the health of a process in one word. If it neither passes nor has a fault, there is nothing new to say.
 type Summary struct {
-	Passes bool
-	Fault  string
+	Passes    bool
+	Fault     string
+	IsPending bool // a check has yet to run
 }
 
 // Summary is for a client that reports more often than its checks run. journald takes each report for a
@@ -125,7 +126,7 @@ func (c *Checks) Summary(leads bool) Summary {
 	defer c.mu.Unlock()
 	hasFailed := len(c.lastRuns((*check).hasFailed)) > 0
 	if c.verdict == fail || (hasFailed && !leads) {
-		return Summary{Fault: c.fault, Passes: len(c.checks) == 0}
+		return Summary{Fault: c.fault, Passes: len(c.checks) == 0, IsPending: !c.haveAllRun()}
 	}
-	return Summary{Passes: len(c.checks) == 0 || (c.verdict == pass && !hasFailed)}
+	return Summary{Passes: len(c.checks) == 0 || (c.verdict == pass && !hasFailed), IsPending: !c.haveAllRun()}
 }

@@ -89,7 +89,7 @@ func (all reports) reconcile(ctx context.Context) error {
 		return err
 	}
 	// Health goes first, for rule UnfitGrant. But it would revive a silent second holder that has let go.
-	if first.isNewest && !first.isUnchecked() && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
+	if (first.isNewest || first.returnsUnhealthy()) && !first.isUnchecked() && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
 		first.reportHealth(ctx, first.heartbeatInterval())
 	}
 	for _, r := range all {
@@ -101,6 +101,12 @@ func (all reports) reconcile(ctx context.Context) error {
 		return err
 	}
 	return all.awaitNews(ctx)
+}
+
+// returnsUnhealthy is true for the first request of a standby's new agent, which does not count. Its
+// fault must be stored before the heartbeat of the next request lets a leader yield to it.
+func (r *report) returnsUnhealthy() bool {
+	return r.isMember && r.Cursor == "" && r.Unhealthy != "" && r.request.Session == "" && r.term == nil
 }
 
 func (r *report) isUnchecked() bool { return r.request.Unchecked && r.Unhealthy == "" }
