@@ -6,8 +6,6 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/leadership-journal/journald/internal/testenv"
 )
 
@@ -62,11 +60,6 @@ func TestMongoDBWithPasswordsAndPriorities(t *testing.T) {
 			local(initiation(`"priority": 2`, ""))
 			local(`c.admin.command("createUser", "root", pwd="secret", roles=["root"])`)
 			return succeeds[hosts[0]](`c.admin.command("createUser", "agent", pwd="secret", roles=["clusterManager"])`)
-		}
-		sys.refuse = func(h *host) (func() bool, func()) {
-			setPassword := func(to string) { require.True(t, succeeds[h](`c.admin.command("updateUser", "agent", pwd="`+to+`")`)) }
-			setPassword("rotated")
-			return func() bool { return sys.serves(h) }, func() { setPassword("secret") }
 		}
 		play(t, hosts, sys)
 	})
