@@ -59,6 +59,7 @@ func candidateRow(g *view.Group, candidate *view.Candidate, now time.Time, live 
 	_, lapsed := live.Lapsed[view.Holder{Group: g.Name, Candidate: candidate.Name, Incarnation: candidate.Incarnation}]
 	row.Lapsed = row.Joined && (lapsed || candidate.Expired > candidate.Spoke)
 	row.SilentSince = candidate.SilentSince()
+	row.RemarkTexts = row.Remarks()
 	return row
 }
 

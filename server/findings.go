@@ -9,12 +9,17 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/lib/ending"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
 // scheduleGrace is the time after which a scheduled transfer that has not begun is overdue.
 const scheduleGrace = 10 * time.Second
+
+// maxWarnings limits the open alerts that the answer to a mute names.
+const maxWarnings = 100
 
 // getFindings serves GET /v1/findings: what needs a look, the worst first.
 func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
@@ -47,6 +52,11 @@ func (s *Server) findings(ctx context.Context, reader *history.Moment, scope gro
 			list.AddOwn(api.Concern{Name: c.name, Severity: c.severity(), Detail: c.detail})
 		}
 	}
+	return list, s.addFindingsOfGroups(list, reader, scope)
+}
+
+// addFindingsOfGroups completes a list, and keeps its first scope.limit findings.
+func (s *Server) addFindingsOfGroups(list *findings.List, reader *history.Moment, scope groupsScope) error {
 	err := s.eachWholeGroup(reader, scope, func(row *api.GroupRow) {
 		if scope.component != "" {
 			reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
@@ -61,7 +71,26 @@ func (s *Server) findings(ctx context.Context, reader *history.Moment, scope gro
 	list.Sort()
 	list.More = max(len(list.Findings)-scope.limit, 0)
 	list.Findings, list.Muted = list.Findings[:len(list.Findings)-list.More], list.Muted[:min(len(list.Muted), scope.limit)]
-	return list, err
+	return err
+}
+
+// orderWarnings returns what the sender of an order should know of the present state.
+func (s *Server) orderWarnings(ctx context.Context, e *journal.Event) (warnings []string) {
+	reader := s.service.CurrentView()
+	if _, isMute := e.Data.(*journal.Mute); isMute {
+		var list findings.List
+		scope := groupsScope{part: service.PartOf(ctx), group: e.Group, component: e.Component, limit: maxWarnings}
+		if s.addFindingsOfGroups(&list, reader, scope) == nil { // or else the group is gone, with its alerts
+			warnings = list.MuteWarnings()
+		}
+	} else if ending.IsForget(e.Data) {
+		reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
+			if c := v.Component(e.Group, e.Component); c != nil {
+				warnings = findings.ForgetWarnings(componentState(v.Group(e.Group), c, now, live))
+			}
+		})
+	}
+	return warnings
 }
 
 // eachWholeGroup joins the pages of each group. It releases the view between them, so that elections go on.

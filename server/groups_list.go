@@ -253,7 +253,7 @@ func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end 
 		if l.rowsLeft <= 0 {
 			return false
 		}
-		if c := g.Components[name]; l.withEnded || !c.HasEnded() || hasFailingTarget(c) || ownMute(c, l.now) != nil {
+		if c := g.Components[name]; l.withEnded || !c.HasEnded() || hasFailingTarget(c) {
 			l.rowsLeft--
 			row.Components = append(row.Components, componentRow(g, c, l.now, l.liveness))
 		}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/view"
 )
@@ -31,16 +32,21 @@ func (s *Server) submitOrder(w http.ResponseWriter, r *http.Request, batch *serv
 	extendWriteDeadline(w, params.Timeout+s.service.AppendTimeout+writeTimeout)
 	if params.dryRun {
 		preview, err := s.service.Try(r.Context(), batch)
-		if err == nil {
-			writeJSON(w, http.StatusOK, preview)
+		if err != nil {
+			return err
 		}
-		return err
+		if preview.Says = findings.DescribeVerdict(preview.Verdict); preview.Verdict != view.Invalid {
+			preview.Warnings = s.orderWarnings(r.Context(), &batch.Events[0])
+		}
+		writeJSON(w, http.StatusOK, preview)
+		return nil
 	}
 
 	stored, err := s.service.Order(r.Context(), batch, params.Wait)
 	if err != nil {
 		return err
 	}
+	stored.Warnings = s.orderWarnings(r.Context(), &batch.Events[0])
 	status := http.StatusCreated
 	if stored.Verdict == view.PendingApproval {
 		status = http.StatusAccepted

@@ -248,7 +248,10 @@ func TestDryRun(t *testing.T) {
 	}
 	r := rehearse(transferPath, `{`+byAlice+`}`)
 	require.Equal(t, view.Applied, r.Verdict)
-	require.Equal(t, []api.Decision{{Kind: "yield", Component: "rest", Candidate: "jm-1", Successor: "jm-2", Reason: "upgrade"}}, r.Decisions)
+	require.Equal(t, []api.Decision{{
+		Kind: "yield", Component: "rest", Candidate: "jm-1", Successor: "jm-2", Reason: "upgrade",
+		Says: "jm-1 is told to step down in rest for jm-2: upgrade",
+	}}, r.Decisions)
 	require.Equal(t, "jm-1", r.PossibleLeaders[0].Holder)
 	require.Equal(t, "jm-2", r.PossibleLeaders[0].Next)
 	r = rehearse(transferPath, `{"to":"jm-3",`+byAlice+`}`)

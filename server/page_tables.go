@@ -107,10 +107,7 @@ func (s *Server) fillPageTables(r *http.Request, reader *history.Moment, scope g
 // components first. A search may match little on one page of groups, so it
 // continues through further pages.
 func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *pageData) (err error) {
-	f := rowFilter{
-		words: strings.Fields(strings.ToLower(d.Query.Get("q"))),
-		state: d.Query.Get("state"),
-	}
+	f := newRowFilter(d.Query)
 	f.places = map[componentKey]int{}
 	var list findings.List
 	for {
@@ -170,6 +167,10 @@ type rowFilter struct {
 	state string   // "look" (needs attention), "leaderless", "unknown", or "" for any
 
 	places map[componentKey]int // of the components in the list of findings, counted from its end
+}
+
+func newRowFilter(query url.Values) rowFilter {
+	return rowFilter{words: strings.Fields(strings.ToLower(query.Get("q"))), state: query.Get("state")}
 }
 
 func (f rowFilter) isEmpty() bool { return len(f.words) == 0 && f.state == "" }

@@ -21,7 +21,7 @@ const defaultReportRange = 7 * 24 * time.Hour
 // getReport serves GET /v1/report: the availability of the sender's components
 // in a range of time. The figures come from the index of the timeline.
 func (s *Server) getReport(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "format")
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "q", "format")
 	if err != nil {
 		return err
 	}
@@ -33,6 +33,11 @@ func (s *Server) getReport(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
+	search := newRowFilter(query)
+	report.Components = slices.DeleteFunc(report.Components, func(c api.ComponentReport) bool {
+		return !search.isEmpty() && !search.matches(c.Group+"/"+c.Component+" "+c.CausesText())
+	})
 
 	if format == "json" {
 		streamJSON(w, report)

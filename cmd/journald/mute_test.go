@@ -72,10 +72,12 @@ func TestMuteSaysWhatIsMuted(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRegistry(t)
 		r.play("restart; a leads shop/web 1; %s; wait 1m; bob mute shop --for 1h", webStops)
-		require.Regexp(t, `shop is muted until.*\nshop/web is muted until.*\nNoLeader of shop/web is open already`, r.try("alice mute web --for 5m").err)
+		require.Regexp(t, `NoLeader of shop/web is open already.*\nshop is muted until.*\nshop/web is muted`, r.try("alice mute web --for 5m").err)
 		require.Contains(t, r.try("alice unmute shop").err, "shop/web is muted until")
-		r.play("alice forget shop/web")
-		require.Contains(t, r.try("alice check").out, "shop/web is muted until", "it would cover the service's return")
+		require.Contains(t, r.try("alice forget shop/web").err, "shop/web stays muted until")
+		require.NotContains(t, r.try("alice check").out+r.try("alice get leaders").out, "shop/web")
+		r.play("a leads shop/web 2")
+		require.Contains(t, r.try("alice check").out, "shop/web is muted until", "it covers the service's return")
 	})
 }
 

@@ -26,8 +26,10 @@ func (r *ComponentRow) Remarks() []string {
 	if r.Released {
 		remarks = append(remarks, "released: the holder has stopped")
 	}
-	if r.UnobservedReason != "" {
-		remarks = append(remarks, "not known: "+r.UnobservedReason)
+	if r.Availability == view.NotKnown && r.Cause != "" {
+		remarks = append(remarks, "not known: "+r.Cause)
+	} else if r.Cause != "" && r.Unhealthy == "" {
+		remarks = append(remarks, r.Cause)
 	}
 	if r.Unheard {
 		remarks = append(remarks, "last heard at "+formatTime(r.LastHeard))

@@ -66,6 +66,7 @@ type TimelineTerm struct {
 	Since       time.Time `json:"since"`
 	Confirmed   bool      `json:"confirmed,omitzero"`
 	ConfirmedAt time.Time `json:"confirmedAt,omitzero"` // may be missing if it was before the range
+	ConfirmedBy uint64    `json:"confirmedBy,omitzero"` // sequence of that record
 	Ended       time.Time `json:"ended,omitzero"`       // missing until its holder has stopped
 	EndSequence uint64    `json:"endedBy,omitzero"`     // sequence of the record that ended it
 	Reason      string    `json:"reason,omitzero"`      // reason in the revoke, or "superseded"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -149,6 +150,7 @@ func decisionsOf(p *view.Proposal, outcomes []view.Outcome) (decisions []api.Dec
 		case *journal.Watch:
 			continue // a note on the signs of life, which no order causes
 		}
+		d.Says = findings.DescribeDecision(&d)
 		decisions = append(decisions, d)
 	}
 	return decisions

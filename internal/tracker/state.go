@@ -57,6 +57,22 @@ func StateOf(g *view.Group, c *view.Component, live view.Liveness, now time.Time
 	return s
 }
 
+// Began returns the time since which a component has had this state, or zero if that is not known.
+// That of a leader is the start of its term.
+func (s *State) Began(c *view.Component) time.Time {
+	switch t := c.Term; {
+	case s.Availability == view.Down, s.Availability == view.NotKnown:
+		return s.Since
+	case t != nil && s.Availability != view.Led && t.Stopped != 0:
+		return t.StoppedAt()
+	case t != nil:
+		return t.Since
+	case s.Availability != view.Led && c.LastEndedTerm() != nil:
+		return c.LastEndedTerm().Period().Until
+	}
+	return time.Time{}
+}
+
 // hasExpiredByAlert is for the oldest rules, which don't note a stop. Under newer ones the alert may outlast the start of a leader.
 func hasExpiredByAlert(c *view.Component) bool {
 	return c.Term.Confirmed && c.Term.Began == 0 && slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return a.Name == "NoLeader" })

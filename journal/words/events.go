@@ -43,6 +43,9 @@ func Event(e *journal.Event, holder string) string {
 	case *journal.Release:
 		return holder + " " + Ending{IsReleased: true, Release: d.Reason}.Cause().Says
 	case *journal.Withdraw:
+		if d.Ends && d.Actor != "" {
+			return d.Actor + " ended the election" + Because(d.Reason)
+		}
 		return "the leader's address was withdrawn" + Because(d.Reason)
 	case *journal.Retry:
 		return fmt.Sprintf("%s could not confirm its address, and tries again in %s: %s", holder, Duration(time.Duration(d.After)), d.Error)

@@ -1,4 +1,4 @@
-// Package findings judges what needs a look, for `check`, `status` and the page alike.
+// Package findings judges what needs a look, and what an operator should know before an order, for the command line and the page alike.
 //
 // It reads the rows of the API and not the view, since `check` runs outside the server.
 package findings
@@ -58,7 +58,7 @@ func (l *List) Sort() {
 		switch {
 		case f.Group == "":
 			return 0
-		case f.Name == "NoLeader", f.Name == "LeaderSilent", f.Name == "LeaderUnknown", f.Name == "LeaseExpired", f.Name == "NoSuccessor":
+		case isAboutLoss(f.Name), f.Name == "LeaseExpired", f.Name == "ReportsStopped", f.Name == "NoSuccessor":
 			return 1
 		}
 		return 2

@@ -55,3 +55,23 @@ func TestAnAlertStandsOnceAndAsTheReceiversHaveIt(t *testing.T) {
 		{Severity: api.Critical, Name: "LeaderUnhealthy", Group: "g", Component: "web", Says: "a stays"},
 	}, list.Findings)
 }
+
+func TestAnAlertIsAsOldAsItsTextSays(t *testing.T) {
+	lost := time.Date(2026, time.August, 1, 3, 12, 0, 0, time.UTC)
+	raised := lost.Add(30 * time.Second)
+	for _, c := range []struct {
+		alert, reason string
+		state         view.Availability
+		want          time.Time
+	}{
+		{"LeaderSilent", "a has shown no sign of life since 2026-08-01T03:12:00Z, and nobody else is known to lead", view.NotKnown, lost},
+		{"NoLeader", "3 terms in a row have failed since 2026-08-01T03:12:00Z; b leads now", view.Led, lost},
+		{"NoLeader", "b leads, but has yet to show that it is healthy and keeps working", view.Led, time.Time{}},
+		{"TargetFailing", "zk can't be written", view.Led, raised},
+	} {
+		var list findings.List
+		alerts := []view.Alert{{Name: c.alert, Reason: c.reason, Since: raised}}
+		list.AddGroup(&api.GroupRow{Name: "g", Components: []api.ComponentRow{{Component: "web", Availability: c.state, Alerts: alerts}}})
+		require.Equal(t, c.want, list.Findings[0].Since, c.reason)
+	}
+}

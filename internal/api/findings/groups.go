@@ -23,7 +23,7 @@ type judge struct {
 func (l *List) AddGroup(g *api.GroupRow) {
 	j := judge{l, g, map[string]bool{}}
 	j.addMutes()
-	j.addAlerts("", g.Alerts, time.Time{})
+	j.addAlerts("", g.Alerts, "")
 	j.addUnobserved()
 	if g.Paused && g.PausedTill.IsZero() {
 		j.warn("Paused", "", "there is no failover until it is resumed")
@@ -32,7 +32,7 @@ func (l *List) AddGroup(g *api.GroupRow) {
 	}
 	for i := range g.Components {
 		c := &g.Components[i]
-		j.addAlerts(c.Component, c.Alerts, c.LeaderlessSince)
+		j.addAlerts(c.Component, c.Alerts, c.Availability)
 		if c.Ended {
 			continue
 		}
@@ -46,6 +46,12 @@ func (l *List) AddGroup(g *api.GroupRow) {
 func hasAlert(alerts []view.Alert, names ...string) bool {
 	return slices.ContainsFunc(alerts, func(a view.Alert) bool { return slices.Contains(names, a.Name) })
 }
+
+func hasPage(alerts []view.Alert) bool {
+	return slices.ContainsFunc(alerts, func(a view.Alert) bool { return api.AlertSeverity(a.Name) == api.Critical })
+}
+
+func isDead(k *api.CandidateRow) bool { return k.Lapsed || !k.SilentSince.IsZero() }
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
@@ -80,13 +86,10 @@ func (j judge) addMutes() {
 	j.muted[""] = whole != nil || (len(j.muted) > 0 && !slices.ContainsFunc(j.group.Components, isUnmuted))
 }
 
-func (j judge) addAlerts(component string, alerts []view.Alert, leaderlessSince time.Time) {
+func (j judge) addAlerts(component string, alerts []view.Alert, availability view.Availability) {
 	for _, a := range alerts {
 		f := j.add(a.Name, component, a.Reason, a.IsMuted())
-		f.Severity, f.Since = api.AlertSeverity(a.Name), a.Since
-		if a.Name == "NoLeader" && !leaderlessSince.IsZero() && leaderlessSince.Before(a.Since) {
-			f.Since = leaderlessSince
-		}
+		f.Severity, f.Since = api.AlertSeverity(a.Name), AlertSince(a, availability)
 	}
 }
 
@@ -116,11 +119,12 @@ func (j judge) addUnobserved() {
 // addLeader warns of a component without a working leader, if no alert does.
 func (j judge) addLeader(c *api.ComponentRow) {
 	warn := func(name, says string) { j.warn(name, c.Component, says).Since = c.LeaderlessSince }
-	pages := slices.ContainsFunc(c.Alerts, func(a view.Alert) bool { return api.AlertSeverity(a.Name) == api.Critical })
 	switch {
-	case pages, c.Unwanted, c.State() == "unknown", hasAlert(c.Alerts, "LockAbandoned", "GrantedUnconfirmed", "NoSuccessor"):
+	case hasPage(c.Alerts), c.Unwanted, c.State() == "unknown", hasAlert(c.Alerts, "LockAbandoned", "GrantedUnconfirmed", "NoSuccessor"):
 	case c.LeaseExpired:
-		warn("LeaseExpired", c.Candidate+" has stopped renewing, and nobody has taken over")
+		warn("LeaseExpired", Cause(c)+", and nobody has taken over")
+	case c.MissedReports && c.IsLed():
+		warn("ReportsStopped", Cause(c)+", and may be gone")
 	case c.Unhealthy != "" && !c.ForcedTransfer:
 		warn("LeaderUnhealthy", c.Candidate+" is unhealthy: "+c.Unhealthy)
 	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
@@ -166,7 +170,7 @@ func (j judge) addStandbys() {
 	for _, k := range j.group.Candidates {
 		isExcluded[k.Name] = k.Excluded
 		standsBy := standbyComponents(&k)
-		isDead := k.Lapsed || !k.SilentSince.IsZero()
+		isDead := isDead(&k)
 		if k.Health == "fail" && !isDead && len(standsBy) > 0 && !isTold {
 			j.warn("StandbyUnfit", "", fmt.Sprintf("%s can't take over: %s: %s", k.Name, k.FailingCheck, k.FailureReason))
 		}

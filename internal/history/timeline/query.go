@@ -105,6 +105,7 @@ func (t *term) toAPI(e tracker.Ending) api.TimelineTerm {
 		Since:       t.granted.time(),
 		Confirmed:   t.confirmed.isSet(),
 		ConfirmedAt: t.confirmed.time(),
+		ConfirmedBy: t.confirmed.sequence,
 	}
 	if e.IsOver && t.ended.unixNanos != 0 {
 		out.Ended, out.EndSequence, out.Cause = t.ended.time(), t.ended.sequence, new(e.Cause())

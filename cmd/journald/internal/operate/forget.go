@@ -3,6 +3,7 @@ package operate
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/internal/lib/ending"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -48,7 +50,15 @@ func newForget(r *cli.Remote) *cobra.Command {
 				if all {
 					fmt.Fprintf(r.Err, "%s:\n", cli.Printable(name))
 				}
-				return p.PublishOne(c.Context(), order)
+				var state api.Component
+				if err := r.Get(c.Context(), cli.ComponentPath(row.Group, row.Component), &state); err != nil {
+					return err
+				}
+				err := p.PublishOne(c.Context(), order)
+				if err == nil || errors.Is(err, cli.ErrPending) {
+					printWarnings(r, findings.ForgetWarnings(&state))
+				}
+				return err
 			}
 			if all && (args[0] == "" || strings.Contains(args[0], "/")) {
 				return cli.UsageError(fmt.Errorf("--all takes the name of a group, not %q", args[0]))

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/findings"
 )
 
@@ -55,7 +54,7 @@ func (o *operatorCommand) newMuteCommand(use, short, reason, long, example strin
 	return c
 }
 
-// printMutes says what is muted now, and which alerts a mute comes too late for.
+// printMutes says what is muted now.
 func (o *operatorCommand) printMutes(ctx context.Context, scope string) error {
 	group, component, _ := strings.Cut(scope, "/")
 	query := url.Values{"group": {group}}
@@ -69,11 +68,6 @@ func (o *operatorCommand) printMutes(ctx context.Context, scope string) error {
 	for _, f := range list.Muted {
 		if f.Name == findings.MuteName {
 			fmt.Fprintln(o.Err, cli.Printable(f.About()+" is "+f.Says))
-		}
-	}
-	for _, f := range list.Findings {
-		if o.kind == "mute" && f.Group != "" && f.Severity == api.Critical {
-			fmt.Fprintf(o.Err, "%s of %s is open already, so it is not muted.\n", f.Name, cli.Printable(f.About()))
 		}
 	}
 	return nil

@@ -441,6 +441,7 @@ func (o *operatorCommand) report(result *api.Order) error {
 	if result.Reason != "" {
 		fmt.Fprintf(o.Err, "%s: %s\n", result.Verdict, cli.Printable(result.Reason))
 	}
+	printWarnings(o.Remote, result.Warnings)
 
 	if result.Verdict == view.PendingApproval {
 		fmt.Fprintf(o.Err, "to approve it: journald approve %d\n", result.Sequence)
@@ -448,6 +449,12 @@ func (o *operatorCommand) report(result *api.Order) error {
 		return &cli.ExitError{Code: cli.ExitConflict, Err: cli.ErrReported}
 	}
 	return nil
+}
+
+func printWarnings(r *cli.Remote, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(r.Err, "warning:", cli.Printable(warning))
+	}
 }
 
 // orderRow is a stored order.

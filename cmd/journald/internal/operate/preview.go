@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/api/findings"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -56,7 +57,10 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 		line("Candidate", "%s", o.candidate)
 	}
 
-	line("Verdict", "%s", verdictText(r))
+	line("Verdict", "%s", strings.TrimSuffix("it "+findings.DescribeVerdict(r.Verdict)+": "+r.Reason, ": "))
+	for _, warning := range r.Warnings {
+		line("Warning", "%s", warning)
+	}
 	refusal := r.Refusal
 	if repeatsAdvice(r) {
 		refusal.Advice = ""
@@ -66,7 +70,7 @@ func (o *operatorCommand) printPreview(r *api.DryRun) error {
 	}
 
 	for i := range r.Decisions {
-		line("Decided", "%s", decisionText(&r.Decisions[i]))
+		line("Decided", "%s", findings.DescribeDecision(&r.Decisions[i]))
 	}
 
 	for i := range r.PossibleLeaders {
@@ -83,37 +87,6 @@ func repeatsAdvice(r *api.DryRun) bool {
 			return strings.Contains(r.Advice, cli.EligibilityText(&c))
 		})
 	})
-}
-
-func verdictText(r *api.DryRun) string {
-	text := "it would be " + string(r.Verdict)
-	if r.Verdict == view.Invalid {
-		text = "it would be refused"
-	}
-	if r.Reason != "" {
-		text += ": " + r.Reason
-	}
-	return text
-}
-
-func decisionText(d *api.Decision) string {
-	switch d.Kind {
-	case "yield":
-		return fmt.Sprintf("%s is told to step down in %s for %s: %s",
-			d.Candidate, d.Component, cli.OrDash(d.Successor), d.Reason)
-	case "grant":
-		return fmt.Sprintf("%s is granted %s", d.Candidate, d.Component)
-	case "revoke":
-		return fmt.Sprintf("%s's term of %s ends: %s", d.Candidate, d.Component, d.Reason)
-	}
-
-	var words []string
-	for _, w := range []string{d.Kind, d.Component, d.AlertName, d.Candidate} {
-		if w != "" {
-			words = append(words, w)
-		}
-	}
-	return strings.TrimSuffix(strings.Join(words, " ")+": "+d.Reason, ": ")
 }
 
 // describeOutcome prints the current leader and the next one, and for each

@@ -235,9 +235,12 @@ func (g *getCommand) leaderColumns(now time.Time) []cli.Column[leaderRow] {
 		}},
 		{Header: "EPOCH", MinWidth: 6, Cell: func(r *leaderRow) string { return cli.EpochText(r.Epoch) }},
 		{Header: "AGE", MinWidth: 6, TimeDependent: true, Cell: func(r *leaderRow) string {
-			return cli.FormatAge(r.Since, now)
+			return cli.FormatAge(r.StateSince, now)
 		}},
 		{Header: "ALERTS", MinWidth: 17, Cell: func(r *leaderRow) string {
+			if r.MissedReports && r.IsLed() && len(r.Alerts) == 0 {
+				return "(reports stopped)"
+			}
 			if r.Unheard && len(r.Alerts) == 0 {
 				return "(last heard " + words.Time(r.LastHeard) + ")"
 			}

@@ -1,0 +1,48 @@
+package findings
+
+import (
+	"cmp"
+	"regexp"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Cause tells why the holder of the open term is not known to work. It is empty if the holder
+// works, or if the end of a term explains the state, which the history has.
+func Cause(c *api.ComponentRow) string {
+	switch {
+	case c.Ended:
+	case c.Availability == view.NotKnown:
+		return cmp.Or(c.UnobservedReason, "journald can't observe the election")
+	case c.LeaseExpired:
+		return c.Candidate + " has stopped renewing"
+	case c.MissedReports && !c.Released:
+		return c.Candidate + " has missed three lock reports"
+	case c.Availability == view.Down && c.Unhealthy != "" && !c.Released:
+		return c.Candidate + " is unhealthy: " + c.Unhealthy
+	}
+	return ""
+}
+
+var namedStart = regexp.MustCompile(`\bsince (\d{4}-[\d-]+T[\d:]+(?:Z|[+-]\d\d:\d\d))`)
+
+// AlertSince returns the start of the fault that an alert tells of, which precedes the alert by its delay. The
+// text decides, since an open alert has its present reason, and an age beside it must not contradict it.
+// The result is zero for a page about a lost leader that only waits for the next one to prove itself.
+func AlertSince(a view.Alert, availability view.Availability) time.Time {
+	if found := namedStart.FindStringSubmatch(a.Reason); found != nil {
+		if since, err := time.Parse(time.RFC3339, found[1]); err == nil {
+			return since
+		}
+	}
+	if availability == view.Led && isAboutLoss(a.Name) {
+		return time.Time{}
+	}
+	return a.Since
+}
+
+func isAboutLoss(alert string) bool {
+	return alert == "NoLeader" || alert == "LeaderSilent" || alert == "LeaderUnknown"
+}
