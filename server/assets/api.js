@@ -15,6 +15,8 @@
  * @property {string} [session]
  * @property {string} [candidate]
  * @property {string} [since]
+ * @property {string} [stateSince]
+ * @property {string} [cause]
  * @property {Intent} [leader]
  * @property {boolean} [released]
  * @property {boolean} [lapsed]
@@ -43,18 +45,10 @@
  * @property {boolean} joined
  * @property {string} health
  * @property {boolean} [excluded]
- * @property {string} [excludedUntil]
- * @property {boolean} [heldDown]
- * @property {string} [heldDownUntil]
- * @property {string} [silentSince]
- * @property {boolean} [lapsed]
  * @property {string[]} [leads]
- * @property {string[]} [yields]
- * @property {string[]} [stopping]
  * @property {string} [address]
- * @property {string} [check]
  * @property {number} [failures]
- * @property {string} [reason]
+ * @property {string[]} [remarks]
  */
 /** @typedef {{name: string, paused?: boolean, pausedTill?: string, mute?: Mute, candidates: Candidate[], components: Row[], alerts?: Alert[]}} Group */
 /** @typedef {{sequence: number, asOf?: string, groups: Group[], next?: string}} Groups */
@@ -115,6 +109,7 @@
  * @property {string} since
  * @property {boolean} [confirmed]
  * @property {string} [confirmedAt] may be missing if it was before the range
+ * @property {number} [confirmedBy]
  * @property {number} [endedBy]
  * @property {string} [ended]
  * @property {string} [ending]
@@ -196,6 +191,8 @@ export async function get(path, parameters = {}, signal) {
   return response.json();
 }
 
+const longestPost = 70_000; // an order asks the server to wait for up to 50 s
+
 /**
  * Returns the answer to POST.
  * @param {string} path
@@ -204,7 +201,7 @@ export async function get(path, parameters = {}, signal) {
  */
 export async function post(path, body) {
   const headers = { "Content-Type": "application/json", "X-Requested-With": "journald" };
-  const response = await fetch("." + path, { method: "POST", headers, body: JSON.stringify(body) });
+  const response = await fetch("." + path, { method: "POST", headers, body: JSON.stringify(body), signal: AbortSignal.timeout(longestPost) });
   if (!response.ok) throw await refusalOf(response);
   return response.status === 204 ? undefined : response.json();
 }

@@ -164,15 +164,16 @@ export class ComponentView {
  */
 function facts(row, { terms }) {
   const observed = observedTarget(row)?.leader;
-  const previous = terms.find((term) => term.ended);
-  const since = row.since ?? previous?.ended;
+  const previous = terms.find((term) => term.cause || term.ended);
+  const since = row.stateSince;
   return h("dl", { class: "facts card" },
     fact("State", stateBadge(row)),
     fact("Leader", h("b", {}, holder(row.candidate || observed?.candidate || observed?.address || "none")),
       row.epoch && h("small", {}, "epoch ", h("a", { href: recordLink(row.epoch) }, row.epoch))),
     row.candidate && fact("Health", healthBadge(row)),
     since && fact("For", age(since), h("small", {}, "since ", exact(Date.parse(since)))),
-    previous && fact("Before", holder(previous.candidate), h("small", { class: "clipped" }, sentence(previous.cause?.says ?? ""))),
+    row.cause ? fact("Cause", sentence(row.cause))
+      : previous && fact("Before", holder(previous.candidate), h("small", { class: "clipped" }, sentence(previous.cause?.says ?? ""))),
     fact("Address", holder(row.leader?.address ?? observed?.address ?? "none")));
 }
 
@@ -195,7 +196,7 @@ function nextChange(terms, sequence) {
   return (current || next) && h("p", { class: "later" }, h("b", {}, "Later: "),
     current?.ended && sentence(`on ${exact(Date.parse(current.ended))}, ${current.candidate} ${current.ending}. `),
     next && [holder(next.candidate), " took over. "],
-    h("a", { href: momentLink("seq:" + (next?.epoch ?? current?.endedBy)) }, "Show why"));
+    h("a", { href: momentLink("seq:" + (next?.confirmedBy ?? next?.epoch ?? current?.endedBy)) }, "Show why"));
 }
 
 /**

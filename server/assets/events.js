@@ -15,19 +15,11 @@ const to = (d) => (d.to ? " to " + d.to : "");
 const until = (d) => (Date.parse(d.until) ? " until " + exact(Date.parse(d.until)) : "");
 
 /**
- * The server has the words for what has happened. These are for orders and
- * decisions that wait for an approval, or that a dry run predicts.
+ * The server has the words for what has happened. These are for orders that wait for an approval.
  * @type {Record<string, (data: Record<string, any>) => string>}
  */
 const plans = {
-  grant: (d) => `${d.candidate} is elected`,
-  revoke: (d) => (d.candidate ? `The term of ${d.candidate} ends` : "The term ends"),
   withdraw: (d) => (d.ends ? "End of the election" : "The leader's address is withdrawn"),
-  yield: (d) => `The leader is told to step down${d.to ? " for " + d.to : ""}`,
-  hold: () => "The leader keeps leading",
-  stale: (d) => `The agent of ${d.candidate} is silent`,
-  alert: (d) => `Alert ${d.name}`,
-  clear: (d) => `Alert ${d.name} is resolved`,
   transfer: (d) => `${d.force ? "Forced transfer" : "Transfer"}${to(d)}`,
   schedule: (d) => `Transfer${to(d)} on ${exact(Date.parse(d.at))}`,
   exclude: (d) => `Exclusion of ${d.candidate}${until(d)}`,
@@ -35,7 +27,7 @@ const plans = {
   pause: (d) => `Pause${until(d)}`,
   resume: () => "End of the pause",
   mute: (d) => `Mute${until(d)}`,
-  unmute: (d) => (d.name ? `Alert ${d.name} is delivered` : "End of the mute"),
+  unmute: () => "End of the mute",
   policy: () => "New policy",
 };
 

@@ -65,24 +65,6 @@ export const isLeaderless = (row) => row.availability === "down";
  */
 export const titleOf = ({ name }) => name[0].toUpperCase() + name.slice(1).replace(/[A-Z]/g, (c) => " " + c.toLowerCase());
 
-/**
- * Returns the reasons for which a candidate can't be elected.
- * @param {Candidate} k
- */
-export function candidateRemarks(k) {
-  const until = (/** @type {string | undefined} */ at) => (at ? " until " + exact(Date.parse(at)) : "");
-  return [
-    !k.joined && "not joined",
-    k.lapsed && "lapsed",
-    k.excluded && "excluded" + until(k.excludedUntil),
-    k.heldDown && "held down" + until(k.heldDownUntil),
-    k.silentSince && "silent since " + exact(Date.parse(k.silentSince)),
-    k.yields?.length && "told to step down in " + k.yields.join(", "),
-    k.stopping?.length && "has not reported that it stopped " + k.stopping.join(", "),
-    k.failures && `${k.check} failed ${k.failures}×: ${k.reason}`,
-  ].filter((text) => typeof text === "string");
-}
-
 /** @param {string} state of a component, a target, a candidate or a record */
 export function badge(state) {
   const { sign, tone } = states[state] ?? { sign: "◐", tone: "wait" };
@@ -92,7 +74,7 @@ export function badge(state) {
 /** @param {Row} row */
 export function healthBadge(row) {
   if (row.unhealthy) return badge("unhealthy");
-  return row.healthy && !row.unobservedSince ? badge("healthy") : h("span", { class: "faint" }, row.candidate ? "not known" : "–");
+  return row.healthy ? badge("healthy") : h("span", { class: "faint" }, row.candidate ? "not known" : "–");
 }
 
 export const observedMark = () => h("small", { class: "observed", title: "journald only reads this election" }, "observed only");

@@ -4,7 +4,7 @@ import { recordLink } from "./address.js";
 import { reasonOf, Refusal } from "./api.js";
 import { command } from "./command.js";
 import { h, name, printable, update } from "./dom.js";
-import { describe, describePlan } from "./events.js";
+import { describe } from "./events.js";
 import { obstacleText } from "./findings.js";
 import { userName } from "./identity.js";
 import { follow, subjectOf } from "./live.js";
@@ -168,6 +168,7 @@ class OrderDialog {
 
   /** @param {import("./orders.js").Input} input */
   async dryRun(input) {
+    this.report("wait", "Waiting for the server…");
     const steps = await plan(this.subject, input, this.closed.signal);
     update(this.outcome);
     update(this.preview, h("h3", {}, "Dry run: nothing is stored yet"), ...steps.map(previewOf));
@@ -183,8 +184,9 @@ class OrderDialog {
     this.cancel.textContent = "Close";
     update(this.preview);
     this.report("wait", "In progress…");
-    const { isDone, text, asOf } = await carryOut(this.subject, steps, this.closed.signal);
+    const { isDone, text, asOf, warnings } = await carryOut(this.subject, steps, this.closed.signal);
     this.lastRecord = asOf;
+    update(this.preview, ...warningsOf(warnings));
     this.report(isDone ? "good" : "wait", isDone ? "✓ Done: " + text : text);
     this.cancel.focus();
     this.submit.remove();
@@ -229,20 +231,24 @@ function fieldsOf({ kind, chances = [] }) {
   ];
 }
 
+/** @param {string[]} [warnings] */
+const warningsOf = (warnings = []) => warnings.map((text) => h("p", { class: "wait" }, h("b", {}, "Warning: "), sentence(text), "."));
+
 /** @param {Step} step */
 function previewOf(step) {
   const { kind, group, component, candidate, input } = step;
-  const { verdict, reason, remedy, advice, decided, prospects } = /** @type {import("./orders.js").DryRun} */ (step.dryRun);
+  const { verdict, says, warnings, reason, remedy, advice, decided, prospects } = /** @type {import("./orders.js").DryRun} */ (step.dryRun);
   const isRefused = verdict === "invalid";
   const moves = isRefused ? [] : prospects.filter((p) => p.holder !== p.next);
   const lines = [
     reason, advice, remedy === "force" && "A transfer with Force and a named next leader overrides this.",
-    ...decided.map((data) => describePlan({ kind: data.kind, event: { data } })),
+    ...decided.map((decision) => decision.says),
     ...moves.map((p) => `${p.component}: ${p.holder ?? "no leader"} → ${p.next ?? "no leader"}`),
     !isRefused && !moves.length && "No leader changes.",
   ];
   return h("div", { class: "preview" },
-    h("b", { class: isRefused ? "bad" : "good" }, `${isRefused ? "✕" : "✓"} ${titleOf(step)} would be ${isRefused ? "refused" : verdict}`),
+    h("b", { class: isRefused ? "bad" : "good" }, `${isRefused ? "✕" : "✓"} ${titleOf(step)} ${says}`),
+    warningsOf(warnings),
     h("ul", {}, lines.map((line) => line && h("li", {}, sentence(line)))),
     !isRefused && command([kind, component ? `${group}/${component}` : group, ...(candidate ? [candidate] : [])], input));
 }

@@ -19,10 +19,12 @@ import { componentPath, get, groupPath, post, readGroups } from "./api.js";
  * @typedef {object} DryRun
  * @property {number} asOf
  * @property {string} verdict
+ * @property {string} says
+ * @property {string[]} [warnings]
  * @property {string} [reason]
  * @property {string} [remedy]
  * @property {string} [advice]
- * @property {{kind: string, component?: string}[]} decided
+ * @property {{says: string, component?: string}[]} decided
  * @property {{component: string, holder?: string, next?: string}[]} prospects
  */
 /** @typedef {Subject & {input: Input, id: string, dryRun?: DryRun, isDone?: boolean}} Step */
@@ -81,7 +83,7 @@ export async function plan(subject, input, signal) {
  * @param {Subject} subject
  * @param {Step[]} steps
  * @param {AbortSignal} signal
- * @returns {Promise<{isDone: boolean, text: string, asOf: number}>}
+ * @returns {Promise<{isDone: boolean, text: string, asOf: number, warnings?: string[]}>}
  */
 export async function carryOut(subject, steps, signal) {
   const isDrain = subject.kind === "drain";
@@ -94,7 +96,7 @@ export async function carryOut(subject, steps, signal) {
     answer = await send(step, "wait=done&timeout=50s"); // proxies often wait 60 s
     if (answer.verdict === "pending") {
       const rest = isDrain ? " Drain again after the approval." : "";
-      return { isDone: false, text: `Record ${answer.sequence} ${answer.reason}.${rest}`, asOf: answer.sequence };
+      return { isDone: false, text: `Record ${answer.sequence} ${answer.reason}.${rest}`, asOf: answer.sequence, warnings: answer.warnings };
     }
     step.isDone = true;
   }
@@ -104,6 +106,8 @@ export async function carryOut(subject, steps, signal) {
     const text = left.length ? `still leads ${left.join(", ")}. Drain it again.` : "is excluded and leads nothing.";
     return { isDone: !left.length, text: `${subject.candidate} ${text}`, asOf };
   }
-  const text = subject.kind === "transfer" ? `${answer.leader.candidate} leads, and all targets show it.` : `record ${answer.sequence} is ${answer.verdict}.`;
-  return { isDone: true, text, asOf };
+  if (subject.kind === "transfer") return { isDone: true, text: `${answer.leader.candidate} leads, and all targets show it.`, asOf };
+  const { sequence, verdict, reason, warnings } = answer;
+  if (verdict === "duplicate") return { isDone: true, text: "it was so already, and nothing has changed.", asOf, warnings };
+  return { isDone: verdict === "applied", text: `record ${sequence} is ${verdict}${reason ? ": " + reason : ""}.`, asOf, warnings };
 }

@@ -7,15 +7,13 @@ import { Blocks } from "./blocks.js";
 import { command } from "./command.js";
 import { card, h, name, plural, table, tableHead, tableRow, update } from "./dom.js";
 import { failoversCard, readFailovers } from "./failovers.js";
-import {
-  badge, candidateRemarks, findingItem, hasDeparted, healthBadge, isLeaderless, mutedList, observedMark, observedTarget, stateBadge, titleOf,
-} from "./findings.js";
+import { badge, findingItem, hasDeparted, healthBadge, isLeaderless, mutedList, observedMark, observedTarget, stateBadge, titleOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
 import { candidateOrders, muteButton, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
 import { age } from "./time.js";
-import { holder } from "./words.js";
+import { holder, sentence } from "./words.js";
 
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Row} Row */
@@ -249,14 +247,14 @@ export class Overview {
     const areLiving = !all.some(hasDeparted);
     const open = this.opened.get(key) ?? (areLiving && Boolean(this.only));
     const [first, more] = this.limited(key, all, 100);
-    const troubled = all.filter((k) => k.health === "fail" || candidateRemarks(k).length).length;
+    const troubled = all.filter((k) => k.health === "fail" || k.remarks).length;
     return h("details", { "data-key": key, class: "inner", open },
       h("summary", { "data-section": key }, plural(all.length, kind),
         areLiving && troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
       open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
         k.name, holder(k.name), badge(k.health),
         !k.leads?.length ? "nothing" : k.leads.length > 5 ? plural(k.leads.length, "component") : name(k.leads.join(", ")),
-        name(candidateRemarks(k).join(" · ") || "none"), candidateOrders(k),
+        sentence(k.remarks?.join(" · ") ?? "none"), candidateOrders(k),
       ])), more]);
   }
 }
@@ -365,7 +363,7 @@ function componentRow(row, at) {
     stateBadge(row),
     [holder(leaderOf(row) ?? "none"), observed && h("small", {}, " according to ", name(observed.name))],
     healthBadge(row),
-    age(row.since) ?? "–",
+    age(row.stateSince) ?? "–",
     holder(addressOf(row) ?? "none"),
   ]);
 }

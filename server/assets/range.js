@@ -1,6 +1,7 @@
 // @ts-check
 // The choice of a range, for the report and the timeline.
 import { go, link, place } from "./address.js";
+import { get, reasonOf } from "./api.js";
 import { h } from "./dom.js";
 import { parseMoment, parseTime, startOfMonth, typedTime } from "./time.js";
 
@@ -11,6 +12,14 @@ const lastMonth = () => ({ from: startOfMonth(-1), to: startOfMonth(0) });
 
 /** @param {string} [position] */
 const textOf = (position = "") => (/^\d{4}-/.test(position) && Date.parse(position) ? typedTime(Date.parse(position)) : position);
+
+/**
+ * Replaces a sequence by the time of its record, since a range is drawn and divided by time.
+ * @param {string} [position]
+ * @returns {Promise<{time?: string, problem?: string}>}
+ */
+const timeOf = async (position) => (!position?.startsWith("seq:") ? { time: position }
+  : get("/v1/events/" + position.slice(4)).then(({ time }) => ({ time }), (err) => ({ problem: `This record can't be read: ${reasonOf(err)}.` })));
 
 /** @param {string} placeholder */
 const field = (placeholder) => /** @type {HTMLInputElement} */ (h("input", { placeholder, autocomplete: "off", spellcheck: "false" }));
@@ -36,7 +45,7 @@ export class RangePicker {
       return { button, range };
     });
     this.buttons = h("div", { role: "group", "aria-label": "Range" }, this.presets.map((p) => p.button));
-    this.form.addEventListener("submit", () => this.submit());
+    this.form.addEventListener("submit", () => void this.submit());
   }
 
   /** @param {Range} shown the range whose button is pressed */
@@ -63,13 +72,13 @@ export class RangePicker {
     return /^\s*(now)?\s*$/i.test(value) ? "" : value === defaultValue ? place()[name] : parseMoment(value);
   }
 
-  submit() {
-    const [from, to] = [this.read("from"), this.read("to")];
-    const timeOf = (position = "") => (position.startsWith("seq:") ? NaN : parseTime(position));
-    const [start, end] = [timeOf(from), to === "" ? Infinity : timeOf(to)];
-    const forms = "Write 2026-10, 2026-10-26, 2026-10-26 07:00, yesterday 22:00 or 15m.";
-    this.fields.from.setCustomValidity(!start ? forms : start > Date.now() ? "This time is in the future." : "");
-    this.fields.to.setCustomValidity(!end ? forms : end <= start ? "The end must be after the start. A day or a month means its beginning." : "");
-    if (this.fields.from.reportValidity() && this.fields.to.reportValidity()) this.choose({ from, to });
+  async submit() {
+    const [from, to] = await Promise.all([timeOf(this.read("from")), timeOf(this.read("to"))]);
+    const [start, end] = [parseTime(from.time ?? ""), to.time === "" ? Infinity : parseTime(to.time ?? "")];
+    const forms = "Write 2026-10, 2026-10-26, 2026-10-26 07:00, yesterday 22:00, 15m or seq:120.";
+    this.fields.from.setCustomValidity(from.problem ?? (!start ? forms : start > Date.now() ? "This time is in the future." : ""));
+    this.fields.to.setCustomValidity(to.problem ??
+      (!end ? forms : end <= start ? "The end must be after the start. A day or a month means its beginning." : ""));
+    if (this.fields.from.reportValidity() && this.fields.to.reportValidity()) this.choose({ from: from.time, to: to.time });
   }
 }

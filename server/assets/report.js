@@ -68,7 +68,7 @@ export class ReportView {
     const { group, q, from, to, at } = place();
     const matches = matcher(q ?? "");
     const rows = report.components.filter((c) => matches(`${c.group}/${c.component}`, causesText(c)));
-    const csv = new URLSearchParams({ format: "csv", from: report.from, to: report.to, ...(group && { group }) });
+    const csv = new URLSearchParams({ format: "csv", from: report.from, to: report.to, ...(group && { group }), ...(q && { q }) });
     update(this.host.root,
       group && h("p", { class: "crumbs" }, h("a", { href: link({ ...place(), group: undefined }) }, "All groups"), " › ", name(group)),
       h("div", { class: "title" }, h("h1", {}, "Report"),
@@ -91,7 +91,7 @@ export class ReportView {
  * Converts a time in the address for the API, which knows neither days nor weeks.
  * @param {string | undefined} text
  */
-const position = (text) => (text && parseTime(text) ? formatTime(parseTime(text)) : text);
+const position = (text) => (text?.startsWith("-") && parseTime(text) ? formatTime(parseTime(text)) : text);
 
 /** @param {Figures[]} rows */
 function incidentsCard(rows) {

@@ -129,12 +129,15 @@ export const formatTime = (at) => new Date(at).toISOString().replace(".000Z", "Z
  * @param {string} typed
  */
 export function parseMoment(typed) {
-  const text = typed.trim().toLowerCase()
+  const text = fromExact(typed.trim().toLowerCase().replace(/\s+/g, " "))
+    .replace(/^(?:record|epoch) (?=\d+$)/, "seq:")
     .replace(/^(\d{4})\/(\d\d)\//, "$1-$2-").replace(",", ".").replace(/([+-]\d\d)(\d\d)( [a-z]+)?$/, "$1:$2") // from logs
     .replace(/^\d{4}-\d\d(?= |$)/, "$&-01").replace(/^(yesterday|\d{4}-\d\d-\d\d)(?= utc$|$)/, "$& 00:00");
   if (/^seq:\d+$/.test(text)) return text;
-  const ago = /^-?(\d{1,5}) ?(s|m|min|h|d|w)( ago)?$/.exec(text);
-  if (ago) return formatTime(parseTime(`-${ago[1]}${ago[2][0]}`));
+  if (/^-?(\d{1,5} ?(s|m|min|h|d|w) ?){1,2}( ago)?$/.test(text)) {
+    const lengths = [...text.matchAll(/(\d+) ?(\w)/g)].map(([, n, unit]) => Number(n) * units[/** @type {keyof typeof units} */ (unit)]);
+    return formatTime(Date.now() - lengths[0] - (lengths[1] ?? 0));
+  }
   const found = /^(?:(yesterday|\d{4}-\d\d-\d\d)[ t])?(\d\d?)(:\d\d(?::\d\d(?:\.\d+)?)?) ?(z|utc|[+-]\d\d:\d\d)?$/.exec(text);
   if (!found) return undefined;
   const [, date, hours, rest, zone = isUTC() ? "z" : ""] = found;
@@ -142,6 +145,30 @@ export function parseMoment(typed) {
   const at = date ? on(date === "yesterday" ? localDate(-1) : date) : [1, 0, -1, -2].map(localDate).map(on).find((t) => t <= Date.now());
   const isDay = !date || date === "yesterday" || new Date(date).toJSON()?.startsWith(date); // not 30 February
   return at && isDay ? formatTime(at) : undefined;
+}
+
+const monthNames = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+
+/**
+ * Rewrites the result of exact with a date in digits and an offset. Other text stays as it is.
+ * @param {string} text in lower case
+ */
+function fromExact(text) {
+  const found = /^(\d\d?) ([a-z]{3})t?(?: (\d{4}))?(?:,| at)? (\d\d:\d\d(?::\d\d)?)(?: (\S+))?$/.exec(text);
+  if (!found) return text;
+  const [, date, month, year = wallClock(Date.now()).getUTCFullYear(), clock, zone = ""] = found;
+  const twoDigits = (/** @type {string | number} */ n) => String(n).padStart(2, "0");
+  const wall = `${year}-${twoDigits(monthNames.indexOf(month) + 1)}-${twoDigits(date)}t${clock}`;
+  const offset = /^gmt(?:([+-])(\d\d?)(:\d\d)?)?$/.exec(zone);
+  if (offset) return `${wall}${offset[1] ?? "+"}${twoDigits(offset[2] ?? 0)}${offset[3] ?? ":00"}`;
+  // A name such as CET is known only for the browser's zone. It tells which hour is meant when the clocks are put back.
+  const asUTC = Date.parse(wall.toUpperCase() + "Z");
+  const isMeant = (/** @type {number} */ t) => {
+    const shown = formats[0].thisYear.format(t).toLowerCase();
+    return parseInt(shown) === Number(date) && shown.includes(" " + clock) && shown.endsWith(" " + zone);
+  };
+  const at = [-day, day].map((near) => asUTC + new Date(asUTC + near).getTimezoneOffset() * minute).find((t) => t && isMeant(t));
+  return at ? formatTime(at).toLowerCase() : wall + zone;
 }
 
 /** @param {number} days from today */
