@@ -28,8 +28,8 @@ func ForgetWarnings(c *api.Component) (warnings []string) {
 	if c.IsJob() && c.Availability != view.Down && !hasPage(c.Alerts) {
 		warnings = append(warnings, about+" is a job that has missed no run; once it is forgotten, no alert tells if the next one does not come")
 	} else if standbys := livingStandbys(c); len(standbys) > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s may be alive, with %s standing by; once it is forgotten, no alert tells that it has no leader",
-			about, strings.Join(standbys, ", ")))
+		warnings = append(warnings, fmt.Sprintf(
+			"%s may be alive, with %s standing by; once it is forgotten, no alert tells that it has no leader", about, strings.Join(standbys, ", ")))
 	}
 	if m := c.Mute; m != nil && (c.GroupMute == nil || c.GroupMute.Sequence != m.Sequence) {
 		warnings = append(warnings, fmt.Sprintf("%s stays muted until %s, also if it returns", about, timeText(m.Until)))
