@@ -42,7 +42,7 @@ groups:
       election: managed
       flapping: 100
       confirmWithin: 10m
-      lease: {duration: 10m, renewEvery: 10s, releaseWithin: 10m}
+      lease: {duration: 1m, renewEvery: 10s, releaseWithin: 10m}
       health: {staleAfter: 1h, successThreshold: 1}
 `, testenv.ZooKeeper(t).Addr(0))
 	server := program.Start(t, "--data", dayWithIncidents(t, start).imported(), "--config", config)
