@@ -13,13 +13,16 @@ const lastMonth = () => ({ from: startOfMonth(-1), to: startOfMonth(0) });
 /** @param {string} [position] */
 const textOf = (position = "") => (/^\d{4}-/.test(position) && Date.parse(position) ? typedTime(Date.parse(position)) : position);
 
+/** @param {string} [position] */
+const isSequence = (position) => position?.startsWith("seq:");
+
 /**
  * Replaces a sequence by the time of its record, since a range is drawn and divided by time.
  * @param {string} [position]
  * @returns {Promise<{time?: string, problem?: string}>}
  */
-const timeOf = async (position) => (!position?.startsWith("seq:") ? { time: position }
-  : get("/v1/events/" + position.slice(4)).then(({ time }) => ({ time }), (err) => ({ problem: `This record can't be read: ${reasonOf(err)}.` })));
+const timeOf = async (position) => (!isSequence(position) ? { time: position }
+  : get("/v1/events/" + position?.slice(4)).then(({ time }) => ({ time }), (err) => ({ problem: `This record can't be read: ${reasonOf(err)}.` })));
 
 /** @param {string} placeholder */
 const field = (placeholder) => /** @type {HTMLInputElement} */ (h("input", { placeholder, autocomplete: "off", spellcheck: "false" }));
@@ -73,7 +76,9 @@ export class RangePicker {
   }
 
   async submit() {
-    const [from, to] = await Promise.all([timeOf(this.read("from")), timeOf(this.read("to"))]);
+    const typed = [this.read("from"), this.read("to")];
+    // Times are not awaited, since the choice would then overwrite what is typed next.
+    const [from, to] = typed.some(isSequence) ? await Promise.all(typed.map(timeOf)) : typed.map((time) => ({ time, problem: undefined }));
     const [start, end] = [parseTime(from.time ?? ""), to.time === "" ? Infinity : parseTime(to.time ?? "")];
     const forms = "Write 2026-10, 2026-10-26, 2026-10-26 07:00, yesterday 22:00, 15m or seq:120.";
     this.fields.from.setCustomValidity(from.problem ?? (!start ? forms : start > Date.now() ? "This time is in the future." : ""));

@@ -65,7 +65,7 @@ await step(page, "neither an unchanged nor a wrong field moves the range", async
   await has("02:30:00 CET"); // the second time on that day
   await button("Show").click();
   assert.deepEqual(range(), chosen);
-  for (const [from, to] of [["2025-10", "2025-10"], ["2025-02-30", ""], ["2025-10", "<b>"], ["seq:5", ""], ["2099-01", ""]]) {
+  for (const [from, to] of [["2025-10", "2025-10"], ["2025-02-30", ""], ["2025-10", "<b>"], ["seq:999999", ""], ["2099-01", ""]]) {
     await enter(from, to);
     await page.locator("input:invalid").waitFor();
     assert.deepEqual(range(), chosen);
