@@ -252,7 +252,7 @@ export class Overview {
       h("summary", { "data-section": key }, plural(all.length, kind),
         areLiving && troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
       open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
-        k.name, holder(k.name), badge(k.health),
+        k.name, holder(k.name), [badge(k.health), k.failures && h("small", {}, ` (${k.failures} failed)`)],
         !k.leads?.length ? "nothing" : k.leads.length > 5 ? plural(k.leads.length, "component") : name(k.leads.join(", ")),
         sentence(k.remarks?.join(" · ") ?? "none"), candidateOrders(k),
       ])), more]);

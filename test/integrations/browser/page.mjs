@@ -274,7 +274,7 @@ await step(page, "hostile text stays text", async () => {
   await page.goto("/?" + new URLSearchParams(odd));
   for (const [what, query, text] of [
     ["component", odd, escaped], ["record", { record }, escaped],
-    ["overview", { group: "odd" }, markup + " failed 1×: one\\ntwo"], ["timeline", { group: "odd", view: "timeline" }, markup],
+    ["overview", { group: "odd" }, markup + ": one\\ntwo"], ["timeline", { group: "odd", view: "timeline" }, markup],
   ]) {
     await open("/?" + new URLSearchParams(query));
     await has(text, page.locator("main"));
