@@ -88,10 +88,10 @@ export class ReportView {
 }
 
 /**
- * Converts a time in the address for the API, which knows neither days nor weeks.
+ * Converts a time in the address for the API, which knows neither days nor weeks. That of a record keeps its nanoseconds.
  * @param {string | undefined} text
  */
-const position = (text) => (text?.startsWith("-") && parseTime(text) ? formatTime(parseTime(text)) : text);
+const position = (text) => (text && !/\.\d{4}/.test(text) && parseTime(text) ? formatTime(parseTime(text)) : text);
 
 /** @param {Figures[]} rows */
 function incidentsCard(rows) {
