@@ -122,6 +122,9 @@ func fillOrderEnvelope(ctx context.Context, e *journal.Event, signed api.Signatu
 	}
 
 	if id := access.FromContext(ctx); id != nil {
+		if d, ok := e.Data.(*journal.Withdraw); ok {
+			d.Actor = id.Name // SetActor would take one without an actor for a service's
+		}
 		e.SetActor(id.Name)
 	}
 	if journal.AsOrder(e.Data) == nil { // a withdraw without an actor would be a service's
