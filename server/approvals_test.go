@@ -135,3 +135,27 @@ func TestRefusalsLeaveTrace(t *testing.T) {
 	require.Contains(t, metrics, `journald_refusals_total{identity="token:viewer",reason="forbidden",route="/v1/groups/{group}/pause"} 41`)
 	require.Contains(t, metrics, `journald_refusals_total{identity="anonymous",reason="unauthorized",route="/v1/groups/{group}/pause"} 1`)
 }
+
+func TestApprovalNamesTheAsker(t *testing.T) {
+	t.Parallel()
+	m := startTeam(t, options{})
+	m.expect(201, "root", "POST /v1/events?wait=applied", `[
+		{"kind":"policy","group":"shop","policy":{"approvals":{"orders":["withdraw"]}},"actor":"a","reason":"x"},
+		{"kind":"grant","group":"shop","component":"web","candidate":"web-1","session":"S1"},
+		{"kind":"revoke","group":"shop","component":"web","candidate":"web-1","session":"S1","reason":"lost"}]`)
+	const web = "/v1/groups/shop/components/web"
+	mute := func(reason string) string {
+		return approvalRoute(t, m.expect(202, "alice", "POST "+web+"/mute", `{"until":"2999-01-01T00:00:00Z","reason":"`+reason+`"}`)) + "approve"
+	}
+	approve := mute("new disks")
+	m.expect(201, "bob", approve, `{"reason":"ok","id":"1"}`)
+	require.Less(t, m.as("bob", approve, `{"reason":"ok","id":"1"}`).status, 300, "a repetition is the same event")
+	require.Contains(t, m.expect(200, "viewer", "GET /v1/findings", ""), "by token:bob: ok (asked by token:alice: new disks)")
+
+	m.expect(201, "bob", mute(strings.Repeat("x", 4096)), `{"reason":"ok"}`)
+	require.Contains(t, m.expect(200, "viewer", "GET /v1/findings", ""), "by token:bob: ok (asked by token:alice: xxx")
+
+	forget := m.expect(202, "alice", "POST "+web+"/withdraw", `{"ends":true,"session":"S1","reason":"retired"}`)
+	m.expect(201, "bob", approvalRoute(t, forget)+"approve", "")
+	require.Contains(t, m.expect(200, "viewer", "GET /v1/events?kind=withdraw", ""), "retired (asked by token:alice)")
+}

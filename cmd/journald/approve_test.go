@@ -76,7 +76,7 @@ groups: [{name: shop, policy: {approvals: {orders: [pause], within: 1h}}}]`, pro
 		require.Regexp(t, `token:root \(verified\).*approved the pause .*oidc:alice@example.org \(verified\)`,
 			run(0, "root", append([]string{"why", "shop/web"}, source...)...))
 		require.Regexp(t, `was refused.*guest@example.org \(verified\).*pending until.*token:root \(verified\).*rejected the order`+
-			`.*approved the pause of record `+order+`: cables \(oidc:alice@example.org \(verified\)\)`,
+			`.*approved the pause of record `+order+`: cables \(asked by token:root\) \(oidc:alice@example.org \(verified\)\)`,
 			run(0, "root", append([]string{"replay"}, source...)...))
 	}
 	verify := func(code int, authors string) string {

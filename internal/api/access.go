@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -19,6 +20,8 @@ type Identity struct {
 	HasSessionCookie bool     `json:"session,omitzero"`  // signed in by a cookie
 	SignInPath       string   `json:"signIn,omitzero"`   // path at which browsers sign in
 	Rights           []string `json:"rights"`            // for the group and component of the query
+	// ExpiresIn is the rest of a session in seconds. It is no time, since a browser's clock may be wrong.
+	ExpiresIn int `json:"expiresIn,omitzero"`
 }
 
 // Approvals has the pending orders, the oldest first.
@@ -57,6 +60,16 @@ type ApprovalRequest struct {
 	Actor  string `json:"actor,omitzero"`
 	Reason string `json:"reason,omitzero"`
 	Signature
+}
+
+// ApprovalReason returns the reason that an approval is stored with: the approver's own, if
+// there is one, and the asker's name and reason.
+func ApprovalReason(own string, asked *journal.Order) string {
+	text := asked.Reason + " (asked by " + asked.Actor + ")"
+	if own != "" && own != asked.Reason {
+		text = own + " (asked by " + asked.Actor + ": " + asked.Reason + ")"
+	}
+	return eventtext.Shorten(text, eventtext.MaxBytes)
 }
 
 // Event builds the event that answers the pending order stored at sequence.

@@ -10,6 +10,7 @@ import (
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -57,6 +58,27 @@ func (s *Service) Approvals(ctx context.Context, group string) ([]api.PendingOrd
 	}
 
 	return pending, nil
+}
+
+// nameAsker adds the asker and the reason of a pending order to the reason of its approval, since a mute, a
+// transfer's cause and all other effects quote only the approval. It must follow the hiding of secrets, to which
+// token:alice looks like one. A signed approval can't be changed, so its author does this.
+func (s *Service) nameAsker(ctx context.Context, e *journal.Event) error {
+	approval := journal.AsOrder(e.Data)
+	if approval == nil || approval.Approves == 0 || seal.IsSigned(e) {
+		return nil
+	}
+	found, err := s.opts.Log.Read(ctx, approval.Approves, 1)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	// The sender may have no right to read any other record, and the view refuses its approval.
+	if order := &found[0].Event; order.Group == e.Group && order.Component == e.Component && journal.AsOrder(order.Data) != nil {
+		named := *approval
+		named.Reason = api.ApprovalReason(approval.Reason, journal.AsOrder(order.Data))
+		e.Data = cmp.Or(journal.WithOrder(e.Data, named), e.Data)
+	}
+	return nil
 }
 
 // pendingOrders returns the unexpired orders of a group, or of all groups.

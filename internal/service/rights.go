@@ -40,6 +40,9 @@ func (s *Service) authorizeAndStampEvents(ctx context.Context, events []journal.
 		if err := stampSender(&events[i], id); err != nil {
 			return api.InvalidEvents(api.At(i, err))
 		}
+		if err := s.nameAsker(ctx, &events[i]); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -31,8 +31,8 @@ export const readApprovals = async (group, signal) => (place().at ? [] : (await 
 export const approvalsCard = (all) => all.length > 0 && card("Waiting for approval",
   table(["Record", "About", "Order", "From", "Expires", "Orders"], all.map((one) => {
     const { sequence, group, component } = one;
-    const subject = { group, component, sequence, summary: describePlan(one) };
+    const subject = { group, component, sequence, summary: `${one.actor} asks: ${describePlan(one)}` };
     return [sequence, h("a", { href: recordLink(sequence) }, sequence), component ? `${group}/${component}` : group,
-      name(subject.summary), name(one.actor), exact(Date.parse(one.until)),
+      name(describePlan(one)), name(one.actor), exact(Date.parse(one.until)),
       [one.mayApprove && orderButton({ kind: "approve", ...subject }), one.mayReject && orderButton({ kind: "reject", ...subject })]];
   })));

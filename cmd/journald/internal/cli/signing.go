@@ -111,6 +111,9 @@ func (a *Author) SignEvent(text []byte) ([]byte, error) {
 	return e.Encode()
 }
 
+// IsSigning reports whether the command has a key with which it signs its events.
+func (r *Remote) IsSigning() bool { return r.signingKey != "" }
+
 // AddSigningFlag adds --signing-key to a command that submits events.
 func (r *Remote) AddSigningFlag(c *cobra.Command) {
 	c.Flags().StringVar(&r.signingKey, "signing-key", r.Env("JOURNALD_SIGNING_KEY"),

@@ -59,17 +59,31 @@ func (o *operatorCommand) answer(ctx context.Context, argument string) error {
 		return cli.UsageError(fmt.Errorf(
 			"%q is not a sequence; `journald approve` lists the pending orders", argument))
 	}
+	order, err := o.prepareSignedAnswer(ctx, sequence)
+	if err != nil {
+		return err
+	}
 	path := fmt.Sprintf("/v1/approvals/%d/%s", sequence, o.kind)
 	const noScope = "" // the pending order already names its group
 	return o.submit(ctx, path, noScope, func([]byte) (journal.Event, error) {
-		return o.answerEvent(ctx, sequence)
+		answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
+		return answer.Event(sequence, &order, o.kind == "approve"), nil
 	})
 }
 
-// answerEvent builds the event that the server will store for the approval or
-// rejection, so that it can be signed with --signing-key. The event is derived
-// from the pending order, which is therefore fetched first.
-func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (journal.Event, error) {
+// prepareSignedAnswer returns the pending order if there is a --signing-key, since the event to sign is derived
+// from it. It also adds the asker to the reason of an approval, as the server does for an unsigned one.
+func (o *operatorCommand) prepareSignedAnswer(ctx context.Context, sequence uint64) (order journal.Event, err error) {
+	if !o.IsSigning() {
+		return order, nil
+	}
+	if order, err = o.pendingOrder(ctx, sequence); err == nil && o.kind == "approve" {
+		o.reason = api.ApprovalReason(o.reason, journal.AsOrder(order.Data))
+	}
+	return order, err
+}
+
+func (o *operatorCommand) pendingOrder(ctx context.Context, sequence uint64) (journal.Event, error) {
 	var pending api.Approvals
 	if err := o.Get(ctx, "/v1/approvals", &pending); err != nil {
 		return journal.Event{}, err
@@ -88,8 +102,7 @@ func (o *operatorCommand) answerEvent(ctx context.Context, sequence uint64) (jou
 		invalid := fmt.Errorf("record %d is not a valid order", sequence)
 		return order, cli.UnreachableError(errors.Join(invalid, err))
 	}
-	answer := api.ApprovalRequest{ID: o.id, Actor: o.actor, Reason: o.reason}
-	return answer.Event(sequence, &order, o.kind == "approve"), nil
+	return order, nil
 }
 
 func (o *operatorCommand) listPending(ctx context.Context) error {
