@@ -9,7 +9,7 @@ import { eventsTable, timeLink } from "./events.js";
 import { badge, findingItem, hasDeparted, healthBadge, mutedList, observedMark, observedTarget, obstacleText, stateBadge } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
-import { candidateOrders, forgetButton, muteButton, orderButton, pauseButton } from "./order-dialog.js";
+import { candidateOrders, forgetButton, muteButtons, orderButton, pauseButton } from "./order-dialog.js";
 import { age, duration, exact } from "./time.js";
 import { Timeline, timelineSlot } from "./timeline.js";
 import { holder, sentence } from "./words.js";
@@ -123,8 +123,8 @@ export class ComponentView {
       h("div", { class: "title" }, h("h1", {}, row.component),
         row.onlyObserved && observedMark(),
         this.mayOrder && !row.onlyObserved && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
-        this.mayOrder && [muteButton(this.scope, row.mute?.sequence !== group.mute?.sequence), forgetButton(row)],
-        this.mayOrderGroup && group.mute && muteButton({ group: row.group }, true),
+        this.mayOrder && [...muteButtons(this.scope, row.mute?.sequence === group.mute?.sequence ? undefined : row.mute), forgetButton(row)],
+        this.mayOrderGroup && group.mute && muteButtons({ group: row.group }, group.mute),
         this.mayOrderGroup && (group.paused || !row.onlyObserved) && pauseButton(row.group, group.paused)),
       facts(row, history),
       findings.length > 0 && h("ul", { class: "findings", "data-key": "findings" }, findings.map((f) => findingItem(f))),

@@ -34,7 +34,7 @@ const durations = [["", "Until it is ended"], ["15", "15 minutes"], ["60", "1 ho
 let lastActor = "";
 
 /** @param {Subject} subject */
-const verbOf = ({ kind }) => kind[0].toUpperCase() + kind.slice(1);
+const verbOf = ({ kind, mutedUntil }) => (mutedUntil ? "Extend mute" : kind[0].toUpperCase() + kind.slice(1));
 
 /** @param {Subject} s */
 const titleOf = (s) => `${verbOf(s)} ${s.sequence ? "record " + s.sequence : s.candidate ?? (s.component ? `${s.group}/${s.component}` : "group " + s.group)}`;
@@ -52,10 +52,13 @@ export const pauseButton = (group, isPaused) => orderButton({ kind: isPaused ? "
 
 /**
  * @param {{group: string, component?: string}} scope
- * @param {boolean} isMuted
+ * @param {import("./api.js").Mute | undefined} mute the scope's own
  */
-export const muteButton = (scope, isMuted) =>
-  orderButton({ kind: isMuted ? "unmute" : "mute", ...scope }, (isMuted ? "Unmute" : "Mute") + (scope.component ? "" : " group"));
+export function muteButtons(scope, mute) {
+  /** @type {Subject[]} */
+  const orders = mute ? [{ kind: "mute", ...scope, mutedUntil: mute.until }, { kind: "unmute", ...scope }] : [{ kind: "mute", ...scope }];
+  return orders.map((order) => orderButton(order, verbOf(order) + (scope.component ? "" : " group")));
+}
 
 /**
  * Returns the button, unless the election has a leader that works.
@@ -128,9 +131,10 @@ class OrderDialog {
     const text = (/** @type {string} */ field) => String(data.get(field) ?? "") || undefined;
     lastActor = text("actor") ?? "";
     const minutes = Number(text("minutes"));
+    const start = Math.max(Date.now(), Date.parse(this.subject.mutedUntil ?? "") || 0);
     return {
       reason: text("reason") ?? "", actor: text("actor"), to: text("to"), force: data.has("force") || undefined,
-      until: minutes ? formatTime(Date.now() + minutes * 60_000) : undefined,
+      until: minutes ? formatTime(start + minutes * 60_000) : undefined,
     };
   }
 
@@ -217,14 +221,14 @@ class OrderDialog {
 }
 
 /** @param {Subject} subject */
-function fieldsOf({ kind, chances = [] }) {
+function fieldsOf({ kind, mutedUntil, chances = [] }) {
   const required = { required: true, pattern: ".*\\S.*", autocomplete: "off" };
   return [
     kind === "transfer" && h("label", {}, "Next leader", h("select", { name: "to" }, h("option", { value: "" }, "The best candidate"),
       chances.map(({ candidate, obstacles }) =>
         h("option", { value: candidate }, candidate, obstacles?.[0] && printable(` (${obstacleText(obstacles[0])})`))))),
     kind === "transfer" && h("label", { class: "check" }, h("input", { type: "checkbox", name: "force" }), "Force, even if that candidate is not fit"),
-    ["drain", "exclude", "pause", "mute"].includes(kind) && h("label", {}, "Duration", h("select", { name: "minutes" },
+    ["drain", "exclude", "pause", "mute"].includes(kind) && h("label", {}, mutedUntil ? "Longer by" : "Duration", h("select", { name: "minutes" },
       durations.filter(([value]) => value || kind !== "mute").map(([value, text]) => h("option", { value }, text)))),
     h("label", {}, "Reason", h("input", { name: "reason", autofocus: true, placeholder: "The journal keeps it", ...required })),
     !userName() && h("label", {}, "Your name", h("input", { name: "actor", value: lastActor, ...required })),

@@ -10,6 +10,7 @@ import { componentPath, get, groupPath, post, readGroups } from "./api.js";
  * @property {string} [component]
  * @property {string} [candidate]
  * @property {string} [session] of the last leader, so that a forget can't hit its successor
+ * @property {string} [mutedUntil] the end of the mute that a new one extends
  * @property {import("./api.js").Chance[]} [chances] the choices of a transfer
  * @property {number} [sequence] of the order to approve or reject
  * @property {string} [summary] of that order
@@ -59,6 +60,13 @@ async function ledBy({ group, candidate }, signal) {
 }
 
 /**
+ * @param {Subject} subject
+ * @param {AbortSignal} signal
+ */
+const isExcluded = async ({ group, candidate }, signal) =>
+  (await readGroups({ group }, signal)).groups.get(group)?.candidates.some((k) => k.name === candidate && k.excluded);
+
+/**
  * Returns the steps of an order, each with its dry run. It stores nothing.
  * @param {Subject} subject
  * @param {Input} input
@@ -74,6 +82,8 @@ export async function plan(subject, input, signal) {
     signal.throwIfAborted();
     step.dryRun = await send(step, "dryRun=true");
   }
+  // After the approval of its exclusion, a drain must not ask for that again.
+  if (steps.length > 1 && steps[0].dryRun?.verdict === "pending" && await isExcluded(subject, signal)) steps.shift();
   return steps;
 }
 

@@ -10,7 +10,7 @@ import { failoversCard, readFailovers } from "./failovers.js";
 import { badge, findingItem, hasDeparted, healthBadge, isLeaderless, mutedList, observedMark, observedTarget, stateBadge, titleOf } from "./findings.js";
 import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
-import { candidateOrders, muteButton, pauseButton } from "./order-dialog.js";
+import { candidateOrders, muteButtons, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
 import { age } from "./time.js";
 import { holder, sentence } from "./words.js";
@@ -161,7 +161,7 @@ export class Overview {
     update(this.host.root,
       this.only && h("p", { class: "crumbs" }, h("a", { href: link({ at, q, state }) }, "All groups")),
       h("div", { class: "title" }, h("h1", {}, name(this.title)), !this.isComplete && h("small", {}, "Reading more groups…"),
-        this.only && this.mayOrder && muteButton({ group: this.only }, Boolean(groups[0].mute)),
+        this.only && this.mayOrder && muteButtons({ group: this.only }, groups[0].mute),
         this.only && this.mayOrder && takesOrders(groups[0]) && pauseButton(this.only, groups[0].paused)),
       tiles(groups, typeof this.found === "string" ? undefined : findings.length + unlisted),
       approvalsCard(this.approvals),
