@@ -62,7 +62,7 @@ const accessRecheckInterval = 5 * time.Second
 //
 // A stream may outlive the credentials and rules that admitted it. It is
 // therefore checked again periodically, and counts against the sender's limit
-// of watchers while it is open.
+// of watchers while it is open. That of a browser's session ends with the session.
 func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) (err error) {
 		var id *access.Identity
@@ -93,6 +93,9 @@ func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Req
 		defer release()
 		streamCtx, endStream := context.WithCancel(ctx)
 		defer endStream()
+		if id.Session {
+			defer time.AfterFunc(time.Until(id.Expires), endStream).Stop()
+		}
 		s.scheduleAccessRecheck(streamCtx, rt.right, r.Clone(r.Context()), endStream)
 		return rt.handle(w, r.WithContext(streamCtx))
 	}
@@ -209,10 +212,11 @@ func credentialsProblem(w http.ResponseWriter, control *access.Control, err erro
 			`Basic realm="journald: any user, and a token as the password"`)
 	}
 
-	detail := "authentication is required: " +
-		"send a token (Authorization: Bearer), or a client certificate"
+	detail := "authentication is required: send a token (Authorization: Bearer), or a client certificate"
 	if err != nil {
 		detail = err.Error()
+	} else if control.SignIn() != nil {
+		detail += "; in a browser, sign in at " + control.SignIn().BasePath() + signInPath
 	}
 	return api.NewError(http.StatusUnauthorized, "unauthorized", detail)
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
@@ -10,7 +11,10 @@ import (
 // signInPath is where a browser begins to sign in with OpenID Connect. It is
 // redirected to the provider, comes back to /auth/callback, and receives a
 // session cookie that authenticates its later requests.
-const signInPath = "/auth/login"
+const (
+	signInPath   = "/auth/login"
+	callbackPath = "/auth/callback"
+)
 
 // getIdentity serves GET /v1/identity. It returns the sender's name, and its
 // rights for the group and component in the query. It needs no credentials, so
@@ -36,6 +40,9 @@ func (s *Server) getIdentity(w http.ResponseWriter, r *http.Request) error {
 		answer.Name = id.Name
 		answer.Aliases = id.Aliases
 		answer.HasSessionCookie = id.Session
+		if id.Session {
+			answer.ExpiresIn = int(time.Until(id.Expires)/time.Second) + 1
+		}
 	}
 	if control.SignIn() != nil {
 		answer.SignInPath = control.SignIn().BasePath() + signInPath

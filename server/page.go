@@ -94,6 +94,7 @@ func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 		return fmt.Errorf("render the web page: %w", err)
 	}
 	setPageHeaders(w, "text/html; charset=utf-8")
+	w.Header().Set("Cache-Control", "no-store") // or Back would show the tables after a sign-out
 	_, _ = w.Write(b.Bytes())
 	return nil
 }

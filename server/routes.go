@@ -27,6 +27,10 @@ func (rt *route) isStream() bool {
 	return strings.HasSuffix(rt.path, "/watch") || rt.path == "/v1/replay"
 }
 
+func (rt *route) isOpenedByPeople() bool {
+	return rt.path == "/{$}" || rt.path == signInPath || rt.path == callbackPath
+}
+
 func (rt *route) isHeartbeat() bool {
 	return strings.HasSuffix(rt.path, "/alive") || strings.HasSuffix(rt.path, "/campaign") || strings.HasSuffix(rt.path, "/lock") ||
 		strings.HasSuffix(rt.path, "/locks")
@@ -123,7 +127,11 @@ func (s *Server) mux() http.Handler {
 	mux := http.NewServeMux()
 	methods := map[string][]string{}
 	for _, r := range s.routes() {
-		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(s.withAccessControl(s.withUploadLimits(r))))
+		handle := s.withAccessControl(s.withUploadLimits(r))
+		if r.isOpenedByPeople() {
+			handle = s.withErrorPage(handle)
+		}
+		mux.Handle(r.method+" "+r.path, s.toHTTPHandler(handle))
 		methods[r.path] = append(methods[r.path], r.method)
 	}
 

@@ -22,6 +22,9 @@ type Provider interface {
 	FinishSignIn(w http.ResponseWriter, r *http.Request, control *Control) (string, error)
 	SignOut(w http.ResponseWriter)
 
+	// Destination returns the path that the browser's sign-in in progress was to show, without BasePath.
+	Destination(r *http.Request) string
+
 	// Session returns the identity in the cookie of a request, or nil without one.
 	Session(r *http.Request, control *Control) (*Identity, error)
 

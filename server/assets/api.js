@@ -164,11 +164,15 @@ export class Refusal extends Error {
   }
 }
 
+/** It gets the event "end" when the user's sign-in has ended. */
+export const signIn = new EventTarget();
+
 /**
  * Returns the error that an answer has.
  * @param {Response} response
  */
 export async function refusalOf(response) {
+  if (response.status === 401) signIn.dispatchEvent(new Event("end"));
   if (response.headers.get("Content-Type") === "application/problem+json") {
     const problem = await response.json();
     return new Refusal(response.status, problem.detail || problem.title, String(problem.type).split(":").pop() ?? "");

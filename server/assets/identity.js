@@ -1,12 +1,19 @@
 // @ts-check
 // The user's identity and rights. The server checks each request anyway.
-import { get, post, reasonOf } from "./api.js";
+import { get, post, reasonOf, signIn } from "./api.js";
 import { byId, h, name, update } from "./dom.js";
 
-/** @typedef {{authentication: boolean, name?: string, session?: boolean, signIn?: string, rights?: string[]}} Identity */
+/** @typedef {{authentication: boolean, name?: string, session?: boolean, expiresIn?: number, rights?: string[]}} Identity */
 
 /** @type {Identity | undefined} */
 let user;
+let expiry = 0;
+
+const end = () => signIn.dispatchEvent(new Event("end"));
+
+// The server keeps no list of sessions, so the tabs tell each other of a sign-out.
+const tabs = new BroadcastChannel("journald" + location.pathname);
+tabs.addEventListener("message", end);
 
 /** Returns the verified name of the user, if there is one. */
 export const userName = () => user?.name;
@@ -27,25 +34,36 @@ export async function mayOrder(scope, signal) {
  */
 export async function readIdentity(scope, signal) {
   user = /** @type {Identity} */ (await get("/v1/identity", scope, signal));
-  update(byId("identity"), user.name && name(user.name),
-    user.session && h("button", { type: "button", id: "sign-out" }, "Sign out"), !user.name && signInLink());
+  if (user.authentication && !user.name) end(); // the browser has dropped the cookie
+  signal.throwIfAborted();
+  // A hidden tab asks nothing, and a server that is down refuses nothing.
+  clearTimeout(expiry);
+  if (user.expiresIn) expiry = setTimeout(end, user.expiresIn * 1000);
+  update(byId("identity"), user.name && name(user.name), ...signOutControls(user));
   return user;
 }
 
-/** Shows the way back after the credentials have expired. */
-export const showSignIn = () => update(byId("identity"), signInLink());
+/**
+ * A page can remove its session, but can't make the browser forget a token or a certificate.
+ * @param {Identity} identity
+ */
+function signOutControls({ name: who, session }) {
+  if (!who) return [];
+  if (session) return [h("button", { type: "button", id: "sign-out" }, "Sign out")];
+  return [h("button", { type: "button", popovertarget: "sign-out-help" }, "Sign out…"),
+    h("p", { id: "sign-out-help", class: "card", popover: true },
+      `The browser keeps sending your ${who.startsWith("certificate:") ? "certificate" : "token"} while it runs. `,
+      "To sign out, close all of its windows and quit it.")];
+}
 
-const signInLink = () => user?.signIn &&
-  h("a", { class: "button", href: `${user.signIn}?next=${encodeURIComponent("/" + location.search)}` }, "Sign in");
-
-/** Ends the session, and reports whether it has ended. */
+/** Ends the session in all tabs. */
 export async function signOut() {
   try {
     await post("/auth/logout", {});
   } catch (err) {
     byId("identity").append(h("span", { class: "bad", role: "alert" }, "Still signed in: ", reasonOf(err)));
-    return false;
+    return;
   }
-  showSignIn();
-  return true;
+  tabs.postMessage("signed out");
+  end();
 }

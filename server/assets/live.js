@@ -23,7 +23,7 @@ export const sleep = (length) => new Promise((resolve) => setTimeout(resolve, le
  */
 export function outageOf(err, since = Date.now()) {
   const status = err instanceof Refusal && err.code ? err.status : 0; // a proxy sends no code
-  const title = { 0: "No connection", 401: "Signed out", 503: "Behind" }[status] ?? "No updates";
+  const title = { 0: "No connection", 503: "Behind" }[status] ?? "No updates";
   return { since, title, why: reasonOf(err) };
 }
 

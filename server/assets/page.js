@@ -1,13 +1,13 @@
 // @ts-check
 // The web page. The address selects a view, and new records refresh it.
 import { go, link, place } from "./address.js";
-import { get, Refusal } from "./api.js";
+import { get, Refusal, signIn } from "./api.js";
 import { announce, showOutage, showPast } from "./banners.js";
 import { copy } from "./command.js";
 import { ComponentView } from "./component.js";
 import { byId, h, name, update } from "./dom.js";
 import { HelpView } from "./help.js";
-import { readIdentity, showSignIn, signOut } from "./identity.js";
+import { readIdentity, signOut } from "./identity.js";
 import { follow, outageOf, probe, sleep } from "./live.js";
 import { openOrder } from "./order-dialog.js";
 import { Overview } from "./overview.js";
@@ -127,7 +127,6 @@ async function timeOf(at, signal) {
  */
 function showFailure(err) {
   if (!(err instanceof Refusal)) console.error(err);
-  else if (err.status === 401) showSignIn();
   else if (err.status < 500 && err.status !== 429) {
     update(main, h("h1", {}, "This can't be shown"), h("p", { class: "bad" }, name(err.message)),
       h("p", {}, h("a", { href: "./" }, "Show the present")));
@@ -144,11 +143,12 @@ let connection = new AbortController();
 
 /** Shows the view in the address. */
 function show() {
+  if (visit.left.signal.aborted) return; // signed out
   const here = place();
   if (here.at?.startsWith("-") && parseTime(here.at) > 0) { // a link must show the same later
     history.replaceState(null, "", link({ ...here, at: formatTime(parseTime(here.at)) }));
   }
-  if (visit.key !== viewKey() || visit.left.signal.aborted) {
+  if (visit.key !== viewKey()) {
     visit.left.abort();
     main.replaceChildren();
     visit = new Visit();
@@ -213,15 +213,23 @@ function connect() {
   });
 }
 
-async function leave() {
-  if (!await signOut()) return;
+/** Removes all that the user has seen, for good: a new sign-in loads the page again. */
+function leave() {
   visit.left.abort();
   connection.abort();
-  for (const id of ["controls", "banners", "status"]) byId(id).hidden = true;
-  update(main, h("h1", {}, "You have signed out"));
+  const dialog = document.querySelector("dialog");
+  dialog?.close();
+  document.title = "Signed out · journald";
+  for (const part of document.querySelectorAll("body > :not(header), header > :not(.brand)")) part.toggleAttribute("hidden", true);
+  main.replaceWith(h("main", {}, h("h1", {}, "You are signed out"), // a late answer may still draw into the old one
+    h("p", { role: "alert" }, "You have signed out, or your sign-in has expired.",
+      dialog && " If you had sent the order in the open dialog, check its outcome after you sign in."),
+    h("p", {}, h("a", { class: "button", href: "./" + location.search }, "Sign in"))));
 }
 
+signIn.addEventListener("end", leave, { once: true });
 document.addEventListener("click", (e) => {
+  if (visit.left.signal.aborted) return; // signed out, so a link must load the page
   if (!(e.target instanceof Element) || e.button !== 0 || e.ctrlKey || e.metaKey || e.shiftKey) return;
   const address = e.target.closest("a:not([target])")?.getAttribute("href");
   if (address === "./" || address?.startsWith("./?")) {
@@ -232,7 +240,7 @@ document.addEventListener("click", (e) => {
   if (button?.dataset.copy) void copy(button);
   if (button?.dataset.order) openOrder(JSON.parse(button.dataset.order));
   if (button?.id === "zone") go(link({ ...place(), zone: isUTC() ? undefined : "utc" }));
-  if (button?.id === "sign-out") void leave();
+  if (button?.id === "sign-out") void signOut();
 });
 search.addEventListener("input", changeFilter);
 filter.addEventListener("change", changeFilter);

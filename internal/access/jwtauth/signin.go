@@ -91,7 +91,13 @@ func (o *OIDC) FinishSignIn(w http.ResponseWriter, r *http.Request, control *acc
 		return "", err
 	}
 	o.setCookie(w, sessionCookie, session, time.Until(id.Expires))
-	return o.BasePath() + localPath(attempt.Get("next")), nil
+	return o.BasePath() + o.Destination(r), nil
+}
+
+// Destination returns the parameter next of [OIDC.BeginSignIn], or / if no sign-in is in progress.
+func (o *OIDC) Destination(r *http.Request) string {
+	attempt, _ := url.ParseQuery(o.cookie(r, attemptCookie)) // what can't be read has no destination
+	return localPath(attempt.Get("next"))
 }
 
 // SignOut removes the session from the browser.

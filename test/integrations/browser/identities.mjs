@@ -59,7 +59,7 @@ await step(other, "a team sees its own group, live and in the past", async () =>
 await step(operator, "the pause is in effect, and the operator signs out", async () => {
   await has(operator, "Resume group");
   await click(operator, "Sign out");
-  await has(operator, "You have signed out");
+  await has(operator, "You are signed out");
   assert.equal(await operator.evaluate(async () => (await fetch("./v1/groups")).status), 401);
   await operator.getByRole("link", { name: "Sign in" }).click();
   await has(operator, "Resume group");
