@@ -13,8 +13,11 @@ const screenshots = process.env.JOURNALD_SCREENSHOTS;
 const viewport = { width: 1280, height: 900 };
 const errors = [];
 
-export async function newPage(options = {}) {
-  const page = await browser.newPage({ baseURL: server, viewport, timezoneId: "UTC", ...options });
+/** Returns the first tab of a new browser. */
+export const newPage = async (options = {}) => newTab(await browser.newContext({ baseURL: server, viewport, timezoneId: "UTC", ...options }));
+
+export async function newTab(context) {
+  const page = await context.newPage();
   page.setDefaultTimeout(180_000);
   page.on("pageerror", (err) => errors.push(err.stack));
   page.on("console", (message) => /Content Security Policy/.test(message.text()) && errors.push(message.text()));

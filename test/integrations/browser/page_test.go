@@ -47,7 +47,7 @@ groups:
 `, testenv.ZooKeeper(t).Addr(0))
 	server := program.Start(t, "--data", dayWithIncidents(t, start).imported(), "--config", config)
 	for _, name := range []string{"web-1", "web-2", "web-3"} {
-		runCandidate(t, server.URL(), name)
+		runCandidate(t, client.Options{Server: server.URL(), Group: "shop"}, name)
 	}
 	runScript(t, "page.mjs", server.URL(), start.Format(time.RFC3339), program.Command(t.Context()).Path)
 }
@@ -109,9 +109,10 @@ func writeFile(tb testing.TB, format string, args ...any) string {
 
 func TestCommandsCanBePasted(t *testing.T) { runScript(t, "quote.mjs") }
 
-func runCandidate(t *testing.T, url, name string) {
+func runCandidate(t *testing.T, options client.Options, name string) {
 	logger := slog.New(slog.DiscardHandler)
-	c, err := client.Open(t.Context(), client.Options{Server: url, Group: "shop", Logger: logger})
+	options.Logger = logger
+	c, err := client.Open(t.Context(), options)
 	require.NoError(t, err)
 	check := health.Check{Name: "disk", Period: time.Minute, Deadline: 50 * time.Second, Probe: func(context.Context) error { return nil }}
 	ended := make(chan error, 1)

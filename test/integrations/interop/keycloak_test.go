@@ -10,6 +10,7 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -83,6 +84,13 @@ auth:
 			require.Contains(t, identity, `"rights":["read","order"]`)
 		})
 	}
+
+	t.Run("Chromium", func(t *testing.T) {
+		start(t, "audience: journald")
+		node := exec.CommandContext(t.Context(), "node", "../browser/keycloak.mjs", page)
+		node.Stderr = t.Output()
+		require.NoError(t, node.Run(), "`make testenv` installs Chromium and the packages")
+	})
 
 	t.Run("tokens", func(t *testing.T) {
 		server, b := start(t, "audience: journald"), newBrowser(t)
