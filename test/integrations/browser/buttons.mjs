@@ -38,7 +38,7 @@ async function press(person, title, reason, option) {
   sent.catch(() => {}); // confirm has the better message
   const outcome = await confirm(dialog);
   if (!reader) return outcome;
-  if (reader.url() !== page.url()) await reader.goto(page.url());
+  await reader.evaluate(async (to) => (await import("/assets/address.js")).go(to), "./" + new URL(page.url()).search);
   await reader.locator("main:not([aria-busy]) h1").waitFor();
   assert.equal(await reader.locator("[data-order]").count(), 0);
   const request = await sent;
