@@ -52,7 +52,7 @@ func (s *Server) newErrorPage(r *http.Request, problem *api.Error) *errorPage {
 	case problem.Status == http.StatusBadRequest:
 		page.Retry = page.Root // the same address would fail again
 	case problem.Status == http.StatusForbidden:
-		page.Title, page.Advice = "You have no access", "You are signed in, but no rule gives you a role. Ask an administrator of journald for one."
+		page.Title, page.Advice = "You have no access", "You are signed in, but no rule gives you a role. Ask an administrator for one."
 	case problem.Status == http.StatusUnauthorized && provider == nil:
 		page.Title, page.Advice = "You are not signed in", "When the browser asks, give any user name, and your token as the password."
 	}
