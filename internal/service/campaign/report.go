@@ -89,7 +89,8 @@ func (all reports) reconcile(ctx context.Context) error {
 		return err
 	}
 	// Health goes first, for rule UnfitGrant. But it would revive a silent second holder that has let go.
-	if (first.isNewest || first.returnsUnhealthy()) && !first.isUnchecked() && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
+	hasHealth := (first.isNewest || first.returnsUnhealthy()) && !first.isUnchecked()
+	if hasHealth && !all.some(func(f *lockFacts) bool { return f.abandoned != "" }) {
 		first.reportHealth(ctx, first.heartbeatInterval())
 	}
 	for _, r := range all {
