@@ -73,8 +73,8 @@ func (f *recordApplier) applySchedule(d *journal.Schedule) judgement {
 	return f.appliedWithoutVersionBump()
 }
 
-// applyScheduledTransfer applies the projector's transfer. In stored journals the group's version counts it
-// like an operator's, which is never void but may need an approval.
+// applyScheduledTransfer applies the projector's transfer. The group's version counts it like an
+// operator's, which may need an approval. Older rules count a void one too, since an operator's is never void.
 func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judgement) {
 	raisesVersion := !f.group.needsApproval(d) && f.legacyRulesAcceptTransfer(d)
 	if why := f.voidReason(d.Decision); why != "" {
@@ -84,7 +84,7 @@ func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judg
 	} else if result = f.applyTransfer(d); result.Verdict == Applied {
 		f.component.Handover.Schedule = nil
 	}
-	f.raisesGroupVersion = raisesVersion
+	f.raisesGroupVersion = raisesVersion && (result.Verdict != Void || !f.group.has(feature.VoidSchedules))
 	return result
 }
 

@@ -46,7 +46,7 @@ func TestAScheduleKeepsTheVersionsOfOlderRules(t *testing.T) {
 				}
 				return result.Verdict
 			}
-			add("", &journal.Takeover{Rules: view.Rules})
+			add("", &journal.Takeover{Rules: 10})
 			add("", &journal.Join{Candidate: "a", Incarnation: "1", Components: []string{"web"}})
 			add("", &journal.Join{Candidate: "b", Incarnation: "1", Components: []string{"web"}})
 			add("web", &journal.Grant{Candidate: "a", Session: "S1"})
