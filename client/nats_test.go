@@ -158,8 +158,15 @@ func TestRequestThatAFrozenInstanceTakesIsSentAgain(t *testing.T) {
 }
 
 // An identity may have 4,096 open requests, but all candidates without one share an account.
-func TestThousandsFollowOverNATS(t *testing.T) {
-	c := protocol{scheme: "nats://"}.open(t, newTestServer(t).nats)
+func TestThousandsFollowOverNATS(t *testing.T) { virtual.Test(t, testThousandsFollow) }
+
+func testThousandsFollow(t *testing.T) {
+	_, url := natsenv.Server(t)
+	srv := newStoppedServer(t)
+	srv.adjust = func(c *config.Effective) { c.NATS = config.NATS{URL: url, MaxBytes: 16 << 20, Replicas: 1} }
+	srv.start()
+	t.Cleanup(srv.stop)
+	c := protocol{scheme: "nats://"}.open(t, natsenv.Address(url))
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	var followers, waiting sync.WaitGroup
 	defer followers.Wait()
