@@ -334,7 +334,8 @@ func TestNATSPermissionsKeepOtherAccounts(t *testing.T) {
 	n := newExternalNATSTest(t)
 	_, err := n.dial(nats.UserInfo("shop", "own"))
 	require.NoError(t, err)
-	require.Contains(t, call(t.Context(), "", nil, "nats", "permissions", "--config", n.config).err, "replaces all other accounts")
+	printed := call(t.Context(), "", []string{"JOURNALD_NATS_URL=" + n.nats}, "nats", "permissions", "--config", n.config)
+	require.Contains(t, printed.err, "replaces all other accounts")
 }
 
 func TestNATSPermissionsArguments(t *testing.T) {

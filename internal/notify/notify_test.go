@@ -243,7 +243,7 @@ func TestStandbyTakesOverAnUnfinishedMessage(t *testing.T) {
 		open := func(name string) *instance {
 			c := settings(t, hook)
 			c.Instance, c.Notifications.Link = name, "https://journald.invalid/ui"
-			c.NATS = config.NATS{URL: servers, Replicas: 1, MaxBytes: 64 << 20}
+			c.NATS = config.NATS{URL: servers, Replicas: 1, MaxBytes: 64 << 20, AssumeSync: true}
 			return start(t, c)
 		}
 		active := open("a")

@@ -49,7 +49,7 @@ type bucket struct {
 }
 
 func (b *bucket) configure(c *config.Config) {
-	c.NATS = config.NATS{URL: b.url, Replicas: 1, MaxBytes: 64 << 20}
+	c.NATS = config.NATS{URL: b.url, Replicas: 1, MaxBytes: 64 << 20, AssumeSync: true}
 }
 
 func (b *bucket) contents() []string {
