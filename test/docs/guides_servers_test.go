@@ -217,10 +217,13 @@ func TestFlink(t *testing.T) {
 func TestDruid(t *testing.T) {
 	s := newShell(t)
 	s.Link(root + "deploy")
-	s.Replace = []string{"/var/lib/", "./"}
+	s.Run(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=journald -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt
+		journald token create admin --file tokens > admin.token
+		sed s,/etc/leader-journald/,,g deploy/druid/journald.yaml > journald.yaml`)
+	s.Replace = []string{"/var/lib/", "./", "deploy/druid/", ""}
 	s.StandIns["journald serve"] = func(command string) { s.Start(command) }
 	s.Follow(page(t, "guides/druid", "With journald"))
-	s.Await("journald get groups", "druid …")
+	s.Await(`journald get groups --server "${JOURNALD_SERVER/http/https}" --ca-file tls.crt --token-file admin.token`, "druid …")
 }
 
 func TestConfiguration(t *testing.T) {
