@@ -40,13 +40,25 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 		return nil
 	}
 	t := component.Term
-	if t == nil || (isGrant && t.Session == journal.SessionOf(r.Event.Data)) || t.Began == 0 || !t.StoppedAt().IsZero() ||
-		(t.Incarnation == "" && g.LastRepeat(component).IsZero()) {
+	if t == nil || (isGrant && t.Session == journal.SessionOf(r.Event.Data)) || t.Began == 0 || !t.StoppedAt().IsZero() {
 		return nil
 	}
 	holder, lastSign := view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}, g.LastRepeat(component)
+	if t.Incarnation == "" && lastSign.IsZero() { // its grant may have come before its join
+		if holder = g.Reporter(t); holder.Incarnation == "" {
+			return nil
+		}
+	}
 	if c.lapses.proofOf(holder).until.IsZero() {
 		lastSign = cmp.Or(lastSign, c.lapses.signBeforeOutage(g, t.Candidate), c.lapses.signOfReplaced(g, t))
+	}
+	isYoung := t.Epoch > c.takeoverSequence && r.Time.Sub(t.Since) < time.Duration(g.Policy.Health.StaleAfter)
+	switch k, proof := g.Candidates[t.Candidate], c.lapses.proofOf(holder); {
+	case k == nil:
+	case proof.heardAt.IsZero() && k.SendsHeartbeats && isYoung:
+		lastSign = cmp.Or(lastSign, t.Since) // it has died before its first heartbeat
+	case !proof.until.IsZero() && k.Incarnation != holder.Incarnation:
+		lastSign = laterTime(lastSign, c.lapses.clock.toLog(proof.until)) // one more restart would drop that proof
 	}
 	return &supersededTerm{
 		holder:    holder,
