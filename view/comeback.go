@@ -73,7 +73,7 @@ func (g *Group) hasNoHolder(c *Component) bool {
 // unledSince returns the time since which nobody leads, as far as anybody has said, or zero.
 func (s *Steering) unledSince(c *Component, k *Candidate) time.Time {
 	if !s.group.hasNoHolder(c) {
-		if c.IsSilent() || c.IsFromBackup() {
+		if c.LacksSigns() || c.IsFromBackup() {
 			return s.group.UnobservedSince(c)
 		}
 		return time.Time{}
