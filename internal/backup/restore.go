@@ -170,7 +170,7 @@ func (r *Restore) takeArchive(ctx context.Context) error {
 // continueAfter archives the first records of the new generation, and opens the stream.
 func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.View) (uint64, error) {
 	sequence, at := jumpAt(time.Now(), v.Sequence(), v.Time())
-	records, err := r.closeLostTime(v, w.Root(), sequence, at)
+	records, err := CloseLostTime(v, journal.Takeover{Instance: r.Instance, Origin: &r.origin}, w.Root(), sequence, at)
 	if err != nil {
 		return 0, err
 	}

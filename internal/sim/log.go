@@ -87,6 +87,9 @@ func (l *Log) Take() Records {
 	return records
 }
 
+// BeginAfter lets an empty log skip the sequences up to this one, as a restored journal does.
+func (l *Log) BeginAfter(sequence uint64) { l.taken = sequence }
+
 // from returns the records from a sequence on.
 func (l *Log) from(sequence uint64) Records { return l.Records[sequence-1-l.taken:] }
 
