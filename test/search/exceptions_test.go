@@ -13,6 +13,10 @@ const (
 	concurrentClaims exception = "two claims without revisions are handled together"
 	lateGrant        exception = "a single grant from before a rebuild arrives late"
 	formerStore      exception = "a revision of the former store delays the holder"
+	quickReturn      exception = "a program wins again while its agent is away for less than staleAfter"
+	droppedName      exception = "an entry returns for a component that retention has forgotten"
+	rebuiltRole      exception = "a rebuilt program looks like a former primary with outdated data"
+	oldLock          exception = "a replica has its old lock unheard, after a move to managed elections"
 )
 
 func (j *judge) except(e exception) {
@@ -24,7 +28,7 @@ func (j *judge) except(e exception) {
 
 // excuseReturn returns the exception by which the target may show a term after a newer one, or "".
 func (j *judge) excuseReturn(t, newer *term) exception {
-	if j.route.isManaged || (t.revision != nil && t.store == newer.store) {
+	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store) {
 		return ""
 	}
 	isNews := t.firstGrantStored > newer.lastGrantStored
@@ -33,23 +37,33 @@ func (j *judge) excuseReturn(t, newer *term) exception {
 		return unnoticedLoss
 	case isNews && t.revision == nil && t.lastClaimArrived < newer.lastGrantStored:
 		return concurrentClaims
-	case isNews && t.store < newer.store && j.route.sendsGrants:
+	case isNews && t.store < newer.store && j.route.sendsGrants && t.lock.noticedStore < newer.store:
 		return lateGrant
 	}
 	return ""
 }
 
+// noteRevision is called when a grant is stored. A revision below that of a former store shows journald the rebuild.
+func (l *lock) noteRevision(t *term) {
+	switch known := l.highestStored; {
+	case t.revision == nil:
+	case known == nil || t.revision.Revision > known.revision.Revision:
+		l.highestStored = t
+	case t.store > known.store:
+		l.noticedStore = t.store
+	}
+}
+
 // isReported reports whether a term's holder still has the lock, and can tell journald.
 func (t *term) isReported() bool {
-	r := t.replica
-	return t.lock.holder() == t && !r.isDead && !r.isFrozen && !r.isCutOff
+	return t.isHeld() && t.replica.canReport()
 }
 
 // timeToShow returns the time within which the target must show a holder.
 func (j *judge) timeToShow(t *term) time.Duration {
 	for _, other := range j.terms {
 		if other.lock == t.lock && other.store < t.store && j.mayPrevail(other, t) {
-			if time.Since(later(t.since, j.calmFrom)) > showWithin {
+			if time.Since(later(t.since, j.allCalmFrom())) > showWithin {
 				j.except(formerStore)
 			}
 			return 15 * time.Minute // five minutes of reports, between which the package candidate waits up to as long
@@ -66,4 +80,15 @@ func (j *judge) mayPrevail(former, t *term) bool {
 	}
 	isBeforeTerm := t.firstGrantStored == 0 || former.firstGrantStored < t.firstGrantStored
 	return j.route.sendsGrants || isBeforeTerm || former.isClaimedAfterItsEnd
+}
+
+// excuseOverlap returns the exception by which a term may begin to work beside another, or "".
+func (j *judge) excuseOverlap(first, second *term) exception {
+	switch {
+	case first.isManaged && !second.isManaged:
+		return oldLock
+	case !first.isManaged && second.isManaged && (first.number > second.number || first.replica.node.mayStopTil.After(j.switchedAt)):
+		return oldLock
+	}
+	return ""
 }

@@ -3,6 +3,7 @@ package search
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,12 @@ type fault struct {
 	// is not tried again after a step that it can't depend on, since the outcome would be the same.
 	fits   func(last, due *step) bool
 	inject func(due *step)
+
+	isJournalds bool // so it may delay a page, but does not begin the wait for it anew
+}
+
+func newFault(name, text string, fits func(last, due *step) bool, inject func(due *step)) fault {
+	return fault{name: name, text: text, fits: fits, inject: inject}
 }
 
 // faultKind returns the faults of one kind in a world, such as one for each replica.
@@ -40,22 +47,30 @@ func only(node string, kind faultKind) faultKind {
 
 func isArrival(_, due *step) bool { return due.kind == arrival }
 
-func lateRequest(d time.Duration) faultKind {
+func isAnswer(_, due *step) bool { return due.kind == answer && due.request != nil }
+
+func lateRequest(d time.Duration) faultKind { return late("late-", "REQUEST", d, isArrival) }
+
+func lateAnswer(d time.Duration) faultKind {
+	return late("slow-answer-", "the answer to REQUEST", d, isAnswer)
+}
+
+func late(name, what string, d time.Duration, fits func(_, _ *step) bool) faultKind {
 	return func(w *world) []fault {
-		return []fault{{fmt.Sprint("late-", d), fmt.Sprint("REQUEST is delayed by ", d), isArrival, func(due *step) {
+		return []fault{newFault(fmt.Sprint(name, d), fmt.Sprint(what, " is delayed by ", d), fits, func(due *step) {
 			w.remove(due)
 			w.resend(due, d, "late")
-		}}}
+		})}
 	}
 }
 
 func repeatedRequest(d time.Duration) faultKind {
 	return func(w *world) []fault {
-		return []fault{{fmt.Sprint("repeat-", d), fmt.Sprint("REQUEST is repeated after ", d), isArrival, func(due *step) {
+		return []fault{newFault(fmt.Sprint("repeat-", d), fmt.Sprint("REQUEST is repeated after ", d), isArrival, func(due *step) {
 			twin := *due.request
 			twin.isAbandoned = func() bool { return true }
 			w.resend(twin.arrival(), d, "again")
-		}}}
+		})}
 	}
 }
 
@@ -67,17 +82,16 @@ func (w *world) resend(arrival *step, d time.Duration, how string) {
 		w.disturbFor(0)
 		run()
 	}
-	w.disturbFor(d)
+	arrival.request.sender.holdUpFor(d)
 	w.after(d, arrival)
 }
 
 func unansweredRequest(w *world) []fault {
-	isAnswer := func(_, due *step) bool { return due.kind == answer && due.request != nil }
-	return []fault{{"unanswered", "the answer to REQUEST is lost", isAnswer, func(due *step) {
+	return []fault{newFault("unanswered", "the answer to REQUEST is lost", isAnswer, func(due *step) {
 		w.remove(due)
 		w.note(due.actor.name, due.text+" lost", 0)
-		w.disturbFor(15 * time.Second) // the longest timeout of a client
-	}}}
+		due.request.sender.holdUpFor(15 * time.Second) // the longest timeout of a client
+	})}
 }
 
 // ofReplica returns a fault for each running replica. It is tried after each of that replica's own steps.
@@ -86,12 +100,12 @@ func ofReplica(name, text string, inject func(*replica)) faultKind {
 		for _, n := range w.nodes {
 			fits := func(last, _ *step) bool {
 				r := n.replica
-				return r != nil && r.isUp() && !r.isFrozen && (last == nil || last.kind == scripted || last.actor == &r.process)
+				return r != nil && r.isUp() && r.canWork() && (last == nil || last.kind == scripted || last.actor == &r.process)
 			}
-			faults = append(faults, fault{name + "-" + n.name, fmt.Sprintf(text, n.name), fits, func(*step) {
+			faults = append(faults, newFault(name+"-"+n.name, fmt.Sprintf(text, n.name), fits, func(*step) {
 				w.note(n.name, name, 0)
 				inject(n.replica)
-			}})
+			}))
 		}
 		return faults
 	}
@@ -104,6 +118,22 @@ func restartedReplica(w *world) []fault {
 		r.kill()
 		w.startLater(r.node, 2*time.Second)
 	})(w)
+}
+
+// comeback starts a dead replica again under its name.
+func comeback(d time.Duration) faultKind {
+	return func(w *world) (faults []fault) {
+		for _, n := range w.nodes {
+			isDue := false
+			fits := func(last, _ *step) bool { return last == nil && n.replica != nil && n.replica.isDead && !isDue }
+			faults = append(faults, newFault("comeback-"+n.name, fmt.Sprint(n.name, " will start again in ", d), fits, func(*step) {
+				w.note(n.name, "comeback", 0)
+				isDue = true
+				w.startLater(n, d)
+			}))
+		}
+		return faults
+	}
 }
 
 func frozenReplica(d time.Duration) faultKind {
@@ -120,7 +150,7 @@ func lostLink(d time.Duration) faultKind {
 				r.world.resend(p, d+offBeat, "late")
 			}
 		}
-		r.world.disturbFor(d)
+		r.holdUpFor(d)
 		r.world.after(d, &step{kind: scripted, text: r.name + " can reach journald again", run: func() {
 			r.isCutOff = false
 			r.world.disturbFor(0)
@@ -132,15 +162,15 @@ func lostLink(d time.Duration) faultKind {
 func redeployment(d time.Duration) faultKind {
 	return func(w *world) []fault {
 		fits := func(last, _ *step) bool {
-			return last == nil && !slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.replica.isUp() || n.replica.isFrozen })
+			return last == nil && !slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.isRunning() })
 		}
-		return []fault{{fmt.Sprint("redeploy-", d), fmt.Sprint("all replicas shut down for ", d), fits, func(*step) {
+		return []fault{newFault(fmt.Sprint("redeploy-", d), fmt.Sprint("all replicas shut down for ", d), fits, func(*step) {
 			for i, n := range w.nodes {
 				w.note(n.name, "redeployed", 0)
 				n.replica.stop()
 				w.startLater(n, d+time.Duration(i)*time.Second)
 			}
-		}}}
+		})}
 	}
 }
 
@@ -153,14 +183,24 @@ func (w *world) startLater(n *node, d time.Duration) {
 func failingCheck(w *world) (faults []fault) {
 	for _, n := range w.nodes {
 		fits := func(last, _ *step) bool { return last == nil && !n.isSick.Load() }
-		faults = append(faults, fault{"fail-" + n.name, "the disk of " + n.name + " fills up", fits, func(*step) { w.sicken(n, true) }})
+		faults = append(faults, newFault("fail-"+n.name, "the disk of "+n.name+" fills up", fits, func(*step) { w.sicken(n, true) }))
+	}
+	return faults
+}
+
+func passingCheck(w *world) (faults []fault) {
+	for _, n := range w.nodes {
+		fits := func(last, _ *step) bool { return last == nil && n.isSick.Load() }
+		faults = append(faults, newFault("pass-"+n.name, "the disk of "+n.name+" is cleared", fits, func(*step) { w.sicken(n, false) }))
 	}
 	return faults
 }
 
 func (w *world) sicken(n *node, isSick bool) {
 	w.note(n.name, fmt.Sprint("sick ", isSick), 0)
-	n.isSick.Store(isSick)
+	if !n.isSick.Swap(isSick) {
+		n.sickSince = time.Now()
+	}
 }
 
 // after fits when time has jumped, and after each step of a kind.
@@ -172,11 +212,11 @@ func rebuiltStore(w *world) []fault {
 	if w.route.isManaged {
 		return nil
 	}
-	return []fault{{"rebuild", "the store of the locks is rebuilt", after(locking), func(*step) {
+	return []fault{newFault("rebuild", "the store of the locks is rebuilt", after(locking), func(*step) {
 		for _, l := range w.locks {
 			l.rebuild()
 		}
-	}}}
+	})}
 }
 
 // erasedEntries is also tried before each write and append, which the event of the watch then races.
@@ -184,61 +224,49 @@ func erasedEntries(w *world) []fault {
 	fits := func(last, due *step) bool {
 		return len(w.target.Show().Entries) > 0 && (after(writing)(last, due) || due.kind == writing || due.kind == appending)
 	}
-	return []fault{{"erase", "somebody erases the entries of the target", fits, func(*step) {
-		w.target.Change(func(s *sim.State) { clear(s.Entries) })
+	return []fault{newFault("erase", "somebody erases the entries of the target", fits, func(*step) {
+		w.erase()
+	})}
+}
+
+func (w *world) erase() {
+	w.target.Change(func(s *sim.State) { clear(s.Entries) })
+	w.targetChanged(nil)
+}
+
+// restoredBackend takes back the last change of the target's entries. Its revisions are lower from then on, and its watch starts anew.
+func restoredBackend(w *world) []fault {
+	fits := func(last, _ *step) bool { return last == nil && len(w.backups) > 1 && w.target.Base > 0 }
+	return []fault{newFault("restore-backend", "the target's backend is restored from a backup", fits, func(*step) {
+		saved := w.backups[len(w.backups)-2]
+		w.target.Base = 0
+		w.target.Change(func(s *sim.State) { s.Sequence, s.Entries = saved.Sequence, maps.Clone(saved.Entries) })
 		w.targetChanged(nil)
-	}}}
+	})}
 }
 
 // deletedObject is tried before each write, which then finds no fence.
 func deletedObject(w *world) []fault {
 	fits := func(_, due *step) bool { return w.target.Show().Sequence != 0 && due.kind == writing }
-	return []fault{{"delete", "somebody deletes the object of the target", fits, func(*step) {
+	return []fault{newFault("delete", "somebody deletes the object of the target", fits, func(*step) {
 		w.target.Drop()
 		w.targetChanged(nil)
-	}}}
-}
-
-const (
-	takeoverAfter     = 10 * time.Second // the lease of an instance
-	instanceFrozenFor = 40 * time.Second
-)
-
-// takeover freezes the active instance in a write to the journal or the target, which takes effect when the instance continues.
-func takeover(w *world) []fault {
-	fits := func(_, due *step) bool {
-		isWrite := due.kind == appending || due.kind == writing
-		return w.hasStandby && isWrite && due.actor == &w.active.process && !w.instances[0].isFrozen && !w.instances[1].isFrozen
-	}
-	return []fault{{"takeover", fmt.Sprint("the active instance is frozen for ", instanceFrozenFor), fits, func(*step) {
-		frozen, standby := w.instances[0], w.instances[1]
-		if w.active != frozen {
-			frozen, standby = standby, frozen
-		}
-		frozen.freeze()
-		w.disturbFor(instanceFrozenFor)
-		w.after(takeoverAfter, &step{kind: scripted, text: standby.name + " gets the lease", run: standby.getLease})
-		w.after(instanceFrozenFor, &step{kind: scripted, text: frozen.name + " continues", run: func() {
-			w.disturbFor(0)
-			frozen.thaw()
-			w.after(time.Second, &step{run: frozen.loseLease})
-		}})
-	}}}
+	})}
 }
 
 // Operators' commands are checked against the view, so they are tried after each of its changes.
 
-// slow makes a command wait between its check and its append, until nothing else can happen.
+// slow makes the append that follows a command, or a change of the target, wait until nothing else can happen.
 func slow(command faultKind) faultKind {
 	return func(w *world) []fault {
 		faults := command(w)
 		for i, f := range faults {
-			faults[i] = fault{"slow-" + f.name, f.text, f.fits, func(due *step) {
+			faults[i] = newFault("slow-"+f.name, f.text, f.fits, func(due *step) {
 				f.inject(due)
 				if next, _ := w.next(); next != nil && next != due && next.kind == appending {
 					w.preempt(next)
 				}
-			}}
+			})
 		}
 		return faults
 	}
@@ -246,28 +274,32 @@ func slow(command faultKind) faultKind {
 
 func forget(w *world) (faults []fault) {
 	for _, l := range w.locks {
-		faults = append(faults, fault{"forget-" + l.component, "an operator runs forget " + l.component, after(delivery), func(*step) {
-			order := &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"}
-			w.active.projector.Read(func(v *view.View) { // as the command does
-				if c := v.Component(group, l.component); c != nil && c.Term != nil {
-					order.Session = c.Term.Session
-				} else if c != nil && c.Leader() != nil {
-					order.Session = c.Leader().Session
-				}
-			})
-			w.command(l.component, order, func() {})
-		}})
+		faults = append(faults, newFault("forget-"+l.component, "an operator runs forget "+l.component, after(delivery), func(*step) {
+			w.forget(l)
+		}))
 	}
 	return faults
+}
+
+func (w *world) forget(l *lock) {
+	order := &journal.Withdraw{Ends: true, Actor: "alice", Reason: "retired"}
+	w.active.projector.Read(func(v *view.View) { // as the command does
+		if c := v.Component(group, l.component); c != nil && c.Term != nil {
+			order.Session = c.Term.Session
+		} else if c != nil && c.Leader() != nil {
+			order.Session = c.Leader().Session
+		}
+	})
+	w.command(l.component, order, func() {})
 }
 
 func transfer(w *world) (faults []fault) {
 	l := w.locks[0]
 	for _, n := range w.nodes {
 		text := fmt.Sprintf("an operator runs transfer %s --to %s", l.component, n.name)
-		faults = append(faults, fault{"transfer-" + n.name, text, after(delivery), func(*step) {
+		faults = append(faults, newFault("transfer-"+n.name, text, after(delivery), func(*step) {
 			w.command(l.component, &journal.Transfer{To: n.name, Order: journal.Order{Actor: "alice", Reason: "maintenance"}}, func() {})
-		}})
+		}))
 	}
 	return faults
 }
@@ -275,20 +307,26 @@ func transfer(w *world) (faults []fault) {
 func exclude(w *world) (faults []fault) {
 	for _, n := range w.nodes {
 		fits := func(last, due *step) bool { return !n.isExcluded && after(delivery)(last, due) }
-		faults = append(faults, fault{"exclude-" + n.name, "an operator runs exclude " + n.name, fits, func(*step) {
-			order := &journal.Exclude{Candidate: n.name, Order: journal.Order{Actor: "alice", Reason: "maintenance"}}
-			w.command("", order, func() { n.isExcluded = true })
-		}})
+		faults = append(faults, newFault("exclude-"+n.name, "an operator runs exclude "+n.name, fits, func(*step) {
+			w.exclude(n)
+		}))
 	}
 	return faults
 }
 
+func (w *world) exclude(n *node) {
+	order := &journal.Exclude{Candidate: n.name, Order: journal.Order{Actor: "alice", Reason: "maintenance"}}
+	w.command("", order, func() { n.isExcluded, n.excludedAt = true, w.decisions })
+}
+
 func (w *world) command(component string, data journal.Data, accepted func()) {
-	s, e := w.active.service, journal.Event{ID: uuid.NewString(), Source: "operator/alice", Group: group, Component: component, Data: data}
+	s, ctx := w.active.service, w.active.ctx
+	e := journal.Event{ID: uuid.NewString(), Source: "operator/alice", Group: group, Component: component, Data: data}
 	e.Time = time.Now().UTC()
 	givenAt := w.decisions
+	w.judge.isCommanded = true
 	w.tasks.Go(func() {
-		_, err := s.Order(w.ctx, &service.Batch{Events: []journal.Event{e}}, service.Wait{Until: service.WaitApplied, Timeout: time.Minute})
+		_, err := s.Order(ctx, &service.Batch{Events: []journal.Event{e}}, service.Wait{Until: service.WaitApplied, Timeout: time.Minute})
 		w.post(nil, func() {
 			if err != nil {
 				w.tell("The command fails: %v", err)

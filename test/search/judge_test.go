@@ -4,34 +4,32 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/ending"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay/verify"
 )
 
-// The times that docs/reference/guarantees.md promises. They count from the end of the last fault.
-const (
-	showWithin    = 30 * time.Second
-	yieldWithin   = staleAfter + leaderlessAfter + 4*reportEvery
-	contendWithin = leaderlessAfter + 2*reportEvery
-
-	// A schedule goes on for at least this time, in which a silence is noticed and pages.
-	watchFor = staleAfter + leaderlessAfter + reportEvery
-	// No sequence of terms may keep it going for longer than this.
-	settleWithin = 20 * time.Minute
-)
-
-// judge holds the target, and the pages, against the truth of the world. It never reads a view.
+// judge holds the target, the epochs, the pages and the report against the truth of the world. It never reads a view.
 type judge struct {
 	*world
-	terms      map[string]*term // by session, as the replicas have reported or heard them
-	shown      map[*lock]*term
-	newest     map[*lock]*term // that the target has ever shown
+	terms  map[string]*term // by session, as the replicas have reported or heard them
+	epochs map[uint64]*term // that journald has granted, or told a replica
+	fence  uint64           // of the target
+
+	pages        map[page]bool // as a receiver has them
+	receivedUpTo uint64
+
+	isCommanded    bool      // an operator has given an order
+	switchedAt     time.Time // between external and managed elections
+	delayedUntil   time.Time // old messages may arrive until then
+	accountedUntil time.Time
+	journaldState
+
 	forgotten  []*term
 	exceptions []exception
 	broken     error
@@ -42,14 +40,46 @@ func (j *judge) termOf(session string) *term {
 	return j.terms[reported]
 }
 
-func (j *judge) noteAppend(events []journal.Event) {
-	for _, e := range events {
+// noteSession lets a session stand for a later term, since an agent can't always tell that its program has won again.
+func (j *judge) noteSession(session string, t *term) {
+	earlier := j.terms[session]
+	if t == nil || earlier == t {
+		return
+	}
+	if j.terms[session] = t; earlier == nil {
+		return
+	}
+	if t.epochsSeen = earlier.epochsSeen; !t.lock.wasPaged && t.predecessor == earlier {
+		j.except(quickReturn)
+		t.lock.mayCountAsLed += t.since.Sub(earlier.since)
+	}
+	maps.DeleteFunc(j.epochs, func(_ uint64, of *term) bool { return of == earlier })
+	if t.lock.shown == earlier {
+		t.lock.shown = t
+	}
+}
+
+func (j *judge) noteAppend(records []journal.Record) {
+	for _, r := range records {
+		e := r.Event
+		grant, isGrant := e.Data.(*journal.Grant)
+		if isGrant && grant.Decision != nil {
+			t := j.lock(e.Component).newTerm(j.node(grant.Candidate).replica)
+			t.isManaged, j.terms[grant.Session], j.epochs[r.Sequence] = true, t, t
+		}
 		t := j.termOf(journal.SessionOf(e.Data))
 		if ending.IsForget(e.Data) {
 			j.forgotten = append(j.forgotten, t)
-			j.lock(e.Component).isUnwanted = true
+			j.lock(e.Component).isExpected = false
 		}
-		if _, isGrant := e.Data.(*journal.Grant); isGrant && t != nil {
+		if _, isConfirm := e.Data.(*journal.Confirm); isConfirm && t != nil && t.isManaged && t.replica.node.seemsHealthy() {
+			t.lock.sinceGoodNews = 0 // its work is about to begin
+		}
+		if _, isRevoke := e.Data.(*journal.Revoke); isRevoke && t != nil && journal.SessionOf(e.Data) == t.session {
+			t.firstRevokeStored = cmp.Or(t.firstRevokeStored, j.decisions)
+		}
+		if isGrant && t != nil {
+			t.lock.noteRevision(t)
 			t.firstGrantStored, t.lastGrantStored = cmp.Or(t.firstGrantStored, j.decisions), j.decisions
 		}
 	}
@@ -68,17 +98,17 @@ func (j *judge) fail(format string, args ...any) {
 
 // noteWrite judges each change of the target. The writer is nil if it is not journald.
 func (j *judge) noteWrite(writer *instance) {
-	entries := j.target.Show().Entries
+	state := j.target.Show()
 	for _, l := range j.locks {
 		var t *term
-		if e := entries[l.component]; e != nil {
+		if e := state.Entries[l.component]; e != nil {
 			if t = j.termOf(e.Session); t == nil || e.Address != t.replica.name+":80" {
 				j.fail("the target shows %+v for %s, which no replica has said", *e, l.component)
 				return
 			}
 		}
-		before := j.shown[l]
-		if j.shown[l] = t; t == before || writer == nil {
+		before := l.shown
+		if l.shown = t; t == before || writer == nil {
 			continue
 		}
 		if t == nil {
@@ -89,12 +119,19 @@ func (j *judge) noteWrite(writer *instance) {
 			j.checkOrder(t)
 		}
 	}
+	if writer != nil && state.Sequence < j.fence {
+		j.fail("%s has overwritten a newer write: the target's fence has fallen from %d to %d", writer.name, j.fence, state.Sequence)
+	}
+	j.fence = state.Sequence
 }
 
 func (j *judge) checkOrder(t *term) {
-	newest := j.newest[t.lock]
+	if t.firstRevokeStored != 0 && t.firstRevokeStored < t.firstGrantStored && !t.isHeld() {
+		j.fail("the target shows %s for %s, whose end was reported before its grant", t, t.lock.component)
+	}
+	newest := t.lock.newestShown
 	if newest == nil || newest.number <= t.number {
-		j.newest[t.lock] = t
+		t.lock.newestShown = t
 		return
 	}
 	if e := j.excuseReturn(t, newest); e != "" {
@@ -105,90 +142,113 @@ func (j *judge) checkOrder(t *term) {
 }
 
 func (j *judge) checkRemoval(t *term) {
-	if t == t.lock.holder() && !t.replica.isDead && !t.replica.isFrozen && !slices.Contains(j.forgotten, t) {
+	switch {
+	case slices.Contains(j.forgotten, t):
+	case t.isHeld() && t.replica.canWork():
 		j.fail("journald has removed the entry of %s, which works for %s", t, t.lock.component)
+	case !j.clearsOnRevoke && t.lock.isExpected && !(t.isManaged && j.isNewJournal):
+		j.fail("journald has removed the entry of %s, although %s has no other leader", t, t.lock.component)
+	}
+}
+
+// noteEpoch judges an epoch that journald tells a replica for a term. The term may be nil, and the epoch 0.
+func (j *judge) noteEpoch(t *term, epoch uint64) {
+	if t == nil || epoch == 0 {
+		return
+	}
+	if other := j.epochs[epoch]; other != nil && other != t {
+		j.fail("%s has got the epoch of %s", t, other)
+	}
+	if epoch <= t.epochsSeen {
+		j.fail("%s has got the epoch %d, although an earlier leader has had %d", t, epoch, t.epochsSeen)
+	}
+	j.epochs[epoch], t.lock.highestEpoch = t, max(t.lock.highestEpoch, epoch)
+}
+
+// beginWork notes that a replica starts to work by a grant of journald.
+func (j *judge) beginWork(r *replica, epoch uint64) *term {
+	t := j.epochs[epoch]
+	if t == nil || t.replica.node != r.node {
+		j.fail("%s works in epoch %d, which was not granted to it", r.name, epoch)
+		return nil
+	}
+	l := t.lock
+	j.tell("%s begins to work for %s", r.name, l.component)
+	if l.last != nil && l.last.isManaged && l.last.number > t.number && time.Now().After(r.node.mayStopTil) {
+		j.fail("%s begins to work after its successor, %s", t, l.last)
+	}
+	if r.node.isExcluded && r.node.excludedAt < t.wonAt {
+		j.fail("journald has elected %s, which is excluded", r.name)
+	}
+	t.replica = r
+	j.noteEpoch(t, epoch)
+	l.begin(t)
+	return t
+}
+
+// noteOrderToStop judges whether journald had a reason to end a term, since it must not cause an outage.
+func (j *judge) noteOrderToStop(t *term) {
+	if t == nil {
+		return
+	}
+	t.isOrderedToStop = true
+	n := t.replica.node
+	if !t.isHeld() || !t.replica.isUp() || !t.replica.canReport() || j.isCommanded || time.Now().Before(n.mayStopTil) {
+		return
+	}
+	mayFollow := func(other *node) bool {
+		return other != n && time.Since(other.wasFit) < j.staleAfter+2*reportEvery+j.deafFor
+	}
+	switch {
+	case time.Since(n.wasSick) > noticeSickness:
+		j.fail("journald has stopped %s, which is healthy and reports", t)
+	case !slices.ContainsFunc(j.nodes, mayFollow):
+		j.fail("journald has stopped %s, although no healthy standby can follow", t)
+	}
+}
+
+// noteDelay notes a fault that holds up a node's messages.
+func (j *judge) noteDelay(n *node, d time.Duration) {
+	n.mayStopTil = later(n.mayStopTil, time.Now().Add(d+j.staleAfter))
+	j.delayedUntil = later(j.delayedUntil, time.Now().Add(d+reportEvery))
+}
+
+func (j *judge) excuseStopOfAll() {
+	for _, n := range j.nodes {
+		n.mayStopTil = later(n.mayStopTil, time.Now().Add(j.staleAfter))
+	}
+}
+
+// checkReturn is called when a replica that preempts begins to contend against a holder. Only an agent promises to keep it out.
+func (j *judge) checkReturn(r *replica, holder *term) {
+	isUndisturbed := time.Now().After(later(r.node.mayStopTil, holder.replica.node.mayStopTil))
+	if r.route.hasAgent && r.hasYielded && r.node.isSick.Load() && holder.isWell() && isUndisturbed && time.Since(holder.since) > 0 {
+		j.fail("the unhealthy %s is let in again, and takes the lead from the healthy %s", r.name, holder.replica.name)
 	}
 }
 
 // checkStep returns the first promise that was broken of those that always hold.
 func (j *judge) checkStep() error {
+	j.account()
 	for _, l := range j.locks {
-		var working []*term
-		for _, t := range l.holders {
-			if !t.replica.isDead && !t.replica.isFrozen {
-				working = append(working, t)
-			}
+		working := slices.DeleteFunc(slices.Clone(l.holders), func(t *term) bool { return !t.replica.canWork() })
+		if len(working) < 2 {
+			continue
 		}
-		if len(working) > 1 {
+		if e := j.excuseOverlap(working[0], working[1]); e != "" && len(working) == 2 {
+			j.except(e)
+		} else {
 			j.fail("%s and %s work for %s at once", working[0], working[1], l.component)
 		}
 	}
 	return j.broken
 }
 
-// checkProgress judges what must hold in time, and reports whether the schedule may end.
-func (j *judge) checkProgress() (isSettled bool, _ error) {
-	calm := time.Since(j.calmFrom)
-	if calm < 0 {
-		return false, nil
-	}
-	isSettled = calm >= watchFor
-	for _, l := range j.locks {
-		lacks, since, limit := j.lack(l)
-		if lacks == "" {
-			continue
-		}
-		if lasted := time.Since(later(since, j.calmFrom)); lasted > limit || calm > settleWithin {
-			return false, fmt.Errorf("for %s, and %s after the last fault, %s", lasted.Round(time.Second), calm.Round(time.Second), lacks)
-		}
-		isSettled = false
-	}
-	return isSettled, nil
-}
-
-// lack returns what is not yet as promised for a lock, since when, and for how long that may be so.
-func (j *judge) lack(l *lock) (what string, since time.Time, limit time.Duration) {
-	t := l.holder()
-	switch {
-	case t == nil || t.replica.isDead:
-		// journald elects no excluded candidate, while an elector of its own takes the lock after a while.
-		if j.hasReplica(func(n *node) bool { return !n.isExcluded || j.policy.Election == policy.External }) {
-			return "nobody leads " + l.component + ", although a replica runs", l.freeSince, contendWithin
-		}
-		if !j.pages(l) && !l.isUnwanted {
-			return "nobody leads " + l.component + ", and no critical alert says so", l.freeSince, yieldWithin
-		}
-	case t.replica.isCutOff: // it does not keep reporting
-	case j.shown[l] != t:
-		return fmt.Sprintf("the target has not shown %s for %s", t, l.component), t.since, j.timeToShow(t)
-	case t.replica.node.isSick.Load():
-		isEligible := func(n *node) bool { return !n.isSick.Load() && !n.isExcluded }
-		if j.hasReplica(isEligible) && l.yields < j.policy.Health.MaxYields {
-			return fmt.Sprintf("the unhealthy %s has not yielded %s to a healthy standby", t.replica.name, l.component), t.since, yieldWithin
-		}
-		if !j.pages(l) {
-			return fmt.Sprintf("the unhealthy %s has led %s without a critical alert", t.replica.name, l.component), t.since, yieldWithin
-		}
-	}
-	return "", since, 0
-}
-
-func (j *judge) hasReplica(is func(*node) bool) bool {
-	return slices.ContainsFunc(j.nodes, func(n *node) bool { return n.replica != nil && n.replica.isUp() && !n.replica.isCutOff && is(n) })
-}
-
-func (j *judge) pages(l *lock) bool {
-	for page := range j.active.pages {
-		if strings.HasPrefix(page, l.component+"/") {
-			return true
-		}
-	}
-	return false
-}
-
+// checkJournal judges what an auditor finds at the end.
 func (j *judge) checkJournal() error {
-	var violations []error
-	_, err := verify.Run(j.ctx, j.log.Records, verify.Options{Report: func(v verify.Violation) {
+	j.account()
+	violations := []error{j.checkReport()}
+	_, err := verify.Run(j.ctx, j.storage, verify.Options{Report: func(v verify.Violation) {
 		violations = append(violations, fmt.Errorf("verify rejects record %d, the %s: %s", v.Sequence, v.Kind, v.Detail))
 	}})
 	return errors.Join(append(violations, err)...)

@@ -13,45 +13,69 @@ const (
 
 	lockTimeout = 10 * time.Second // after which the lock of a killed or frozen replica is free
 	noticeDelay = 3 * time.Second  // for which a replica that continues after a freeze still believes in its lock
+	preemptWait = 2 * time.Second  // after which a replica that preempts takes the lock from another
 )
 
 // term is one holding of a lock, or the work of a managed leader, as it really was.
 type term struct {
 	lock    *lock
 	replica *replica
-	number  uint64 // rises with each holder
+	number  uint64 // rises with each holder, and with each grant by journald
 	session string
 	since   time.Time
 
+	isManaged    bool
+	isLastResort bool  // as far as journald can tell, nobody else has wanted the lock
+	predecessor  *term // may be nil
 	revision     *journal.Lock
-	store        int  // the number of times that the lock's store had been rebuilt
-	hasEndedSick bool // its holder let go while it was unhealthy
+	store        int    // the number of times that the lock's store had been rebuilt
+	epochsSeen   uint64 // the highest epoch that a replica had been told before the term began
+
+	isOrderedToStop bool // by journald
+	isGivenUp       bool // its holder has decided to let go, or noticed its loss
+	hasEndedSick    bool // its holder let go while it was unhealthy
+
+	unnoticedFor time.Duration // for which its holder goes on claiming it after its loss, without asking the lock's store
 
 	// For the exceptions. The numbers are those of the scheduler's decisions.
 	isClaimedAfterItsEnd              bool
 	wonAt, lastClaimArrived           int
 	firstGrantStored, lastGrantStored int
+	firstRevokeStored                 int
 }
 
-func (t *term) String() string {
-	if t.lock.route.isManaged {
-		return fmt.Sprintf("%s in epoch %d", t.replica.name, t.number)
-	}
-	return fmt.Sprintf("%s in term %d", t.replica.name, t.number)
-}
+func (t *term) String() string { return fmt.Sprintf("%s in term %d", t.replica.name, t.number) }
+
+func (t *term) isHeld() bool { return slices.Contains(t.lock.holders, t) }
 
 // lock is the truth about one component. In a managed election it has no store, and is held by those who work.
 type lock struct {
 	*world
-	component  string
-	holders    []*term // at most one of an external lock
-	freeSince  time.Time
-	last       *term
-	isUnwanted bool // an operator has run forget since the last term began
+	component string
+	holders   []*term // at most one has the external lock
+	freeSince time.Time
+	last      *term
+	terms     uint64 // their number
 
 	revision uint64
 	store    int
 	yields   int // of unhealthy holders, after which another replica has had its chance
+
+	sickPreemption time.Time // the last one
+	record
+}
+
+func (l *lock) newTerm(r *replica) *term {
+	l.terms++
+	return &term{lock: l, replica: r, number: l.terms, predecessor: l.last, store: l.store, wonAt: l.decisions, epochsSeen: l.highestEpoch}
+}
+
+// owner returns the term that has the external lock, or nil.
+func (l *lock) owner() *term {
+	if i := slices.IndexFunc(l.holders, func(t *term) bool { return !t.isManaged }); i >= 0 {
+		return l.holders[i]
+	}
+	return nil
 }
 
 // holder returns the newest term that has not ended, or nil.
@@ -63,13 +87,18 @@ func (l *lock) holder() *term {
 }
 
 func (l *lock) begin(t *term) {
-	waited := time.Since(l.freeSince) >= leaderlessAfter-reportEvery
+	waited := time.Since(l.freeSince) >= l.leaderlessAfter-reportEvery
 	if l.last != nil && l.last.hasEndedSick && (l.last.replica.node != t.replica.node || waited) {
 		l.yields++
 	}
-	t.since, l.last, l.holders, l.isUnwanted = time.Now(), t, append(l.holders, t), false
+	if t.replica.node.preempts && t.replica.node.isSick.Load() {
+		l.sickPreemption = time.Now()
+	}
+	t.isLastResort = time.Since(l.freeSince) > l.leastTrouble() || time.Now().Before(l.allCalmFrom())
+	t.since, l.last, l.holders = time.Now(), t, append(l.holders, t)
 	l.note(l.component, t.replica.name, t.number)
 	l.round.hasChanged = true
+	l.offerToAll()
 }
 
 func (l *lock) end(t *term) {
@@ -80,22 +109,39 @@ func (l *lock) end(t *term) {
 	t.hasEndedSick = t.replica.node.isSick.Load()
 	l.holders, l.freeSince = slices.DeleteFunc(l.holders, func(h *term) bool { return h == t }), time.Now()
 	l.round.hasChanged = true
+	l.offerToAll()
+}
+
+func (l *lock) offerToAll() {
 	for _, n := range l.nodes {
 		if n.replica != nil {
+			n.replica.offers[l] = nil
 			l.offerTo(n.replica)
 		}
 	}
 }
 
-// offerTo lets a replica race for the lock, if it is free and the replica contends.
+// offerTo lets a replica race for the lock, if it contends and the lock is free.
 func (l *lock) offerTo(r *replica) {
-	isVoid := func() bool { return l.holder() != nil || !r.contends[l] }
-	if isVoid() || r.offers[l] != nil && slices.Contains(l.pending, r.offers[l]) {
-		return
+	owner := l.owner()
+	offer := &step{kind: locking, actor: &r.process, rank: l.rank(r.node), text: r.name + " wins the lock of " + l.component}
+	offer.isVoid = func() bool { return r.offers[l] != offer }
+	switch {
+	case !r.contends[l] || r.node.neverContends || r.isHung:
+		r.offers[l] = nil
+	case r.offers[l] != nil:
+	case owner == nil:
+		r.offers[l], offer.run = offer, func() { l.grant(r) }
+		l.add(offer)
+	case r.node.preempts && owner.replica != r:
+		l.judge.checkReturn(r, owner)
+		r.offers[l], offer.text = offer, r.name+" preempts the lock of "+l.component
+		offer.run = func() {
+			l.take(owner)
+			l.grant(r)
+		}
+		l.after(preemptWait, offer)
 	}
-	r.offers[l] = &step{kind: locking, actor: &r.process, rank: l.rank(r.node), isVoid: isVoid, text: r.name + " wins the lock of " + l.component}
-	r.offers[l].run = func() { l.grant(r) }
-	l.add(r.offers[l])
 }
 
 // rank lets the lock go round, but to unhealthy replicas first. A real lock knows nothing of health, so that is its worst case.
@@ -111,12 +157,9 @@ func (l *lock) rank(n *node) int {
 }
 
 func (l *lock) grant(r *replica) {
-	t := &term{lock: l, replica: r, number: 1, store: l.store, wonAt: l.decisions}
-	if l.last != nil {
-		t.number = l.last.number + 1
-	}
+	t := l.newTerm(r)
 	t.session = fmt.Sprint(l.component, "-", t.number)
-	if l.revision++; !l.route.noRevisions {
+	if l.revision++; !r.route.noRevisions {
 		t.revision = &journal.Lock{Kind: "zk", Revision: l.revision}
 	}
 	l.begin(t)
@@ -127,7 +170,7 @@ func (l *lock) grant(r *replica) {
 // expire frees the lock after a while, unless its holder has continued by then.
 func (l *lock) expire(t *term) {
 	r := t.replica
-	isVoid := func() bool { return l.holder() != t || !(r.isDead || r.isFrozen) }
+	isVoid := func() bool { return !t.isHeld() || r.canWork() }
 	l.after(lockTimeout, &step{kind: locking, isVoid: isVoid, text: "The lock of " + l.component + " expires", run: func() { l.take(t) }})
 }
 
@@ -137,12 +180,16 @@ func (l *lock) take(t *term) {
 	notice := &step{kind: locking, actor: &r.process, text: r.name + " notices that it has lost the lock of " + l.component}
 	notice.rank = len(l.nodes) // a standby wins first
 	notice.isVoid, notice.run = func() bool { return r.believes[l] != t }, func() { r.letGo(l) }
-	if r.isFrozen {
+	switch {
+	case r.isHung:
+	case t.unnoticedFor > 0:
+		l.after(t.unnoticedFor, notice)
+	case r.isFrozen:
 		l.post(&r.process, func() { l.after(noticeDelay, notice) })
-	} else {
+	default:
 		l.add(notice)
 	}
-	r.contends[l] = false
+	r.contend(l, false)
 	l.end(t)
 }
 
@@ -150,7 +197,7 @@ func (l *lock) take(t *term) {
 func (l *lock) rebuild() {
 	l.revision, l.store = 0, l.store+1
 	l.note(l.component, "rebuilt", 0)
-	if t := l.holder(); t != nil {
+	if t := l.owner(); t != nil {
 		l.take(t)
 	}
 }

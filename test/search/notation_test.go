@@ -70,6 +70,6 @@ func TestPrintedScheduleIsRepeatedOrRefused(t *testing.T) {
 
 	for _, shift := range []int32{1, 9999} {
 		parsed[0].decision += shift
-		require.ErrorIs(t, playOnce(t, s, parsed, newVisited(), nil).broken, errMisfit)
+		require.True(t, playOnce(t, s, parsed, newVisited(), nil).hasMisfit)
 	}
 }

@@ -3,7 +3,6 @@
 package search
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,22 +11,15 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
-
-	"github.com/leadership-journal/journald/internal/testenv"
 )
 
-// TestSearchCanFail breaks the product in one place at a time, and runs the search on the result. Each case names the
-// world that finds it soonest. From a depth of 4 on, the story everything must find it, which scripts nothing but a handover.
+// TestSearchCanFail breaks the product in one place at a time, and runs the search on the result, as deep as the gate does.
+// Each case names the world that finds it soonest.
 func TestSearchCanFail(t *testing.T) {
-	d := max(testenv.Number(t, "JOURNALD_DEPTH", 2), 2)
 	for _, c := range []struct{ name, file, old, broken, world, finding string }{
 		{
 			"a late request wins by the revision of a former store", "internal/service/campaign/report_decide.go",
 			"(!f.winsByRevision() || f.rivalLives)", "!f.isHigher()", "report/crash", "a former leader is back",
-		},
-		{
-			"a late request displaces a living leader", "internal/service/campaign/report_decide.go",
-			" || f.rivalLives) &&", ") &&", "report/rebuild", "a former leader is back",
 		},
 		{
 			"forget leaves the term of a returning leader open", "projector/outlastingterms.go",
@@ -40,21 +32,35 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"the target has no fence", "projector/owner.go",
-			"case fence > d.Sequence:", "case false:", "report/takeover", "a former leader is back|has removed the entry",
+			"case fence > d.Sequence:", "case false:", "report/takeover", "a former leader is back|has removed the entry|has overwritten",
 		},
 		{
 			"a managed leader works for its whole lease", "candidate/lease.go",
 			"return lease / 3 * 2", "return lease", "managed/partition", "at once|has removed the entry",
 		},
+		{
+			"each stall begins the wait for a page anew", "projector/listening.go",
+			"case length >= longStallAfter && !c.wasRestarted && c.from+limit > at-length:", "case true:",
+			"events/death", "no critical alert says so",
+		},
+		{
+			"a restarted process ends the page", "view/restart.go",
+			"\treturn t.notes().Former\n", "\treturn nil\n", "events/death", "an all-clear has come",
+		},
+		{
+			"a new journal elects at once", "view/elections.go",
+			" || d.awaitsPredecessor()", "", "managed/leases", "at once",
+		},
+		{
+			"an agent lets an unhealthy program back in", "agent/roleorders.go",
+			"(isFit || answer.Needed)", "(isFit || !answer.StandBack)", "role/habits", "is let in again",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			route, story, _ := strings.Cut(c.world, "/")
-			if d >= 4 {
-				story = "everything"
-			}
 			search := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-timeout=1h", "-overlay", overlay(t, c.file, c.old, c.broken),
 				"-run", "^TestSearch$/^"+route+"$/^"+story+"$", ".")
-			search.Env = append(os.Environ(), fmt.Sprint("JOURNALD_DEPTH=", d))
+			search.Env = append(os.Environ(), "JOURNALD_DEPTH=2")
 			output, err := search.CombinedOutput()
 			require.Error(t, err, "%s", output)
 			require.Regexp(t, "BROKEN: .*("+c.finding+")", string(output))

@@ -43,6 +43,7 @@ type step struct {
 	kind    kind
 	text    string
 	actor   *process // may be nil
+	source  *process // of an answer, which also waits while that is frozen; may be nil
 	run     func()
 	isVoid  func() bool // it is dropped once this is true; may be nil
 	rank    int         // orders steps of one kind
@@ -110,12 +111,8 @@ func (s *scheduler) after(d time.Duration, next *step) *time.Timer {
 	return time.AfterFunc(d, func() { s.add(next) })
 }
 
-// pass is a gate: it blocks the calling goroutine until the step has run. It ignores the caller's context,
-// because a write that has been sent takes effect whether or not its sender still waits.
-func (s *scheduler) pass(next *step) error { return s.passUnless(s.ctx, next) }
-
-// passUnless drops the step if ctx ends first.
-func (s *scheduler) passUnless(ctx context.Context, next *step) error {
+// pass is a gate: it blocks the calling goroutine until the step has run, and drops the step if ctx ends first.
+func (s *scheduler) pass(ctx context.Context, next *step) error {
 	done, run := make(chan struct{}), next.run
 	next.isVoid = func() bool { return ctx.Err() != nil }
 	next.run = func() {
@@ -141,9 +138,9 @@ func (s *scheduler) next() (due *step, hasRival bool) {
 		if len(possible) == 0 {
 			return nil, false
 		}
-		if i := slices.IndexFunc(possible, func(p *step) bool { return p.kind == internal }); i >= 0 {
-			s.remove(possible[i])
-			possible[i].run()
+		if first := slices.MinFunc(possible, compareReactions); first.kind == internal {
+			s.remove(first)
+			first.run()
 			continue
 		}
 		return slices.MinFunc(possible, compareSteps), len(possible) > 1
@@ -162,11 +159,16 @@ func (s *scheduler) possibleSteps() (possible []*step) {
 		return (p.actor != nil && p.actor.isDead) || (p.isVoid != nil && p.isVoid())
 	})
 	for _, p := range s.pending {
-		if p.actor == nil || !p.actor.isFrozen {
+		if (p.actor == nil || !p.actor.isFrozen) && (p.source == nil || !p.source.isFrozen) {
 			possible = append(possible, p)
 		}
 	}
 	return possible
+}
+
+// compareReactions puts internal steps first. Those without a rank or a text keep their order.
+func compareReactions(a, b *step) int {
+	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.rank, b.rank), cmp.Compare(a.text, b.text))
 }
 
 // compareSteps does not depend on the order in which goroutines have reached their gates.

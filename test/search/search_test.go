@@ -1,4 +1,4 @@
-// Package search checks the promises of docs/reference/guarantees.md in every order of events, within bounds.
+// Package search checks the promises of docs/reference/guarantees.md in many orders of events and faults, within bounds.
 //
 // A world has a few replicas, their locks, an operator and a target, around the real service layer, view and
 // projector. The search plays its story once as scripted. It then plays it anew for each fault and each preemption
@@ -7,7 +7,6 @@
 package search
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -30,12 +29,14 @@ func (d depth) allows(schedule []deviation) bool {
 }
 
 func TestSearch(t *testing.T) {
-	network.Simulate(noNetwork{}) // which also makes leases count virtual time
+	network.Simulate(programs{}) // which also makes leases count virtual time
 	t.Cleanup(func() { network.Simulate(nil) })
 	if text := os.Getenv("JOURNALD_SCHEDULE"); text != "" {
 		s, schedule, err := parseSchedule(t.Context(), text)
 		require.NoError(t, err, "JOURNALD_SCHEDULE")
-		narrate(t, s, schedule)
+		o := narrate(t, s, schedule)
+		require.NoError(t, o.broken, "BROKEN")
+		require.False(t, o.hasMisfit, "the schedule does not fit this world; if the code has changed, search again without JOURNALD_SCHEDULE")
 		return
 	}
 	d := depth(testenv.Number(t, "JOURNALD_DEPTH", 1))
@@ -47,9 +48,6 @@ func TestSearch(t *testing.T) {
 	}
 }
 
-// noNetwork panics if it is used.
-type noNetwork struct{ network.Simulation }
-
 // search plays all schedules with n deviations before any with more.
 func search(t *testing.T, s *setting, d depth) {
 	t.Helper()
@@ -58,16 +56,20 @@ func search(t *testing.T, s *setting, d depth) {
 	}
 	v, names := newVisited(), deviationNames(t.Context(), s)
 	played, merged, exceptions, tried := 0, 0, map[exception]int{}, map[string]bool{}
+	tried[names[preemption+1]] = s.isCoarse
+	var misfits []string
 	for level := [][]deviation{nil}; len(level) > 0; {
 		var longer [][]deviation
 		for _, schedule := range level {
 			o := playOnce(t, s, schedule, v, nil)
 			played++
-			require.NotErrorIs(t, o.broken, errMisfit, "a replay of %s has differed, so this world is not deterministic",
-				formatSchedule(s, names, schedule))
 			if o.broken != nil {
+				t.Errorf("BROKEN: %v.\nTo repeat it: JOURNALD_SCHEDULE='%s' go test -v ./test/search", o.broken, formatSchedule(s, names, schedule))
 				narrate(t, s, schedule)
-				require.FailNow(t, "the first failure", "of %d schedules: %v", played, o.broken)
+				t.FailNow()
+			}
+			if o.hasMisfit {
+				misfits = append(misfits, formatSchedule(s, names, schedule))
 			}
 			if o.isMerged {
 				merged++
@@ -84,6 +86,7 @@ func search(t *testing.T, s *setting, d depth) {
 		}
 		level = longer
 	}
+	require.Empty(t, misfits[:min(len(misfits), 3)], "no promise was broken, but this world is not deterministic, since replays have differed")
 	require.Empty(t, slices.DeleteFunc(names, func(name string) bool { return tried[name] }), "these are never possible in the story's acts")
 
 	summary := fmt.Sprintf("%s: %d schedules, of which %d ended early because they led to nothing new", s, played, merged)
@@ -100,16 +103,10 @@ func playOnce(t *testing.T, s *setting, schedule []deviation, v *visited, n *nar
 }
 
 // narrate plays one schedule, and prints its steps.
-func narrate(t *testing.T, s *setting, schedule []deviation) {
+func narrate(t *testing.T, s *setting, schedule []deviation) outcome {
 	t.Helper()
 	n := &narrative{}
 	o := playOnce(t, s, schedule, newVisited(), n)
-	if errors.Is(o.broken, errMisfit) {
-		t.Fatalf("%v. If the code has changed, search again without JOURNALD_SCHEDULE.", o.broken)
-	}
 	t.Logf("The schedule in %s:\n%s", s, n)
-	if o.broken != nil {
-		t.Errorf("BROKEN: %v.\nTo repeat it: JOURNALD_SCHEDULE='%s' go test -v ./test/search",
-			o.broken, formatSchedule(s, deviationNames(t.Context(), s), schedule))
-	}
+	return o
 }

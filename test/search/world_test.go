@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync/atomic"
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/sim"
@@ -13,21 +13,22 @@ import (
 
 const group = "shop"
 
-// Most of the cost of a schedule is its heartbeats, so the long times of the policy are shorter than by default.
 const (
-	reportEvery     = 5 * time.Second
-	staleAfter      = 30 * time.Second
-	holdDown        = 20 * time.Second
-	confirmWithin   = 20 * time.Second
-	leaderlessAfter = 20 * time.Second
+	reportEvery         = 5 * time.Second
+	firstTargetRevision = 1000 // a restored backend goes on below it
 )
 
-// node is a machine. Its health and its exclusion outlast its replica.
-type node struct {
-	name       string
-	isSick     atomic.Bool
-	isExcluded bool
-	replica    *replica // the newest one, or nil
+// times are those of the policy. Most of the cost of a schedule is its heartbeats, so the long ones are normally shorter than by default.
+type times struct{ staleAfter, leaderlessAfter, holdDown, lease time.Duration }
+
+func shortTimes() times { return times{30 * second, 20 * second, 20 * second, 15 * second} }
+
+func defaultTimes() times {
+	p := policy.Default()
+	return times{
+		staleAfter: time.Duration(p.Health.StaleAfter), leaderlessAfter: time.Duration(p.LeaderlessAfter),
+		holdDown: time.Duration(p.Health.HoldDown), lease: time.Duration(p.Lease.Duration),
+	}
 }
 
 // world plays one schedule.
@@ -36,29 +37,31 @@ type world struct {
 	scheduler
 	policy policy.Policy
 
-	components []string
-	nodes      []*node
-	locks      []*lock
-	faults     []fault
-	judge      judge
-	past       past
+	nodes  []*node
+	locks  []*lock
+	faults []fault
+	judge  judge
+	past   past
 
-	log        sim.Log
+	storage    *storage
 	heartbeats *sim.Heartbeats
 	target     sim.Target
-	instances  []*instance
+	backups    []sim.State // of the target, after each change of its entries
+	hosts      []*host
 	active     *instance // has the lease
 
-	calmFrom time.Time // the end of the last act or fault
+	calmFrom time.Time // the end of the last act or fault, other than of journald
+	badUntil time.Time // the end of journald's last fault
 	progress
 }
 
 func newWorld(ctx context.Context, s *setting) *world {
 	w := &world{setting: s, policy: policy.Default(), heartbeats: sim.NewHeartbeats(group)}
-	w.ctx, w.began, w.wake, w.log.Now = ctx, time.Now(), make(chan struct{}, 1), time.Now
-	w.policy.Health.Period, w.policy.Health.StaleAfter = policy.Duration(reportEvery), policy.Duration(staleAfter)
-	w.policy.Health.HoldDown, w.policy.ConfirmWithin = policy.Duration(holdDown), policy.Duration(confirmWithin)
-	w.policy.LeaderlessAfter = policy.Duration(leaderlessAfter)
+	w.ctx, w.began, w.wake, w.storage = ctx, time.Now(), make(chan struct{}, 1), newStorage(nil)
+	w.policy.Health.Period, w.policy.Health.StaleAfter = policy.Duration(reportEvery), policy.Duration(s.staleAfter)
+	w.policy.Health.HoldDown, w.policy.ConfirmWithin = policy.Duration(s.holdDown), policy.Duration(s.leaderlessAfter)
+	w.policy.LeaderlessAfter, w.policy.Lease.Duration = policy.Duration(s.leaderlessAfter), policy.Duration(s.lease)
+	w.target.Base = firstTargetRevision
 	w.policy.Health.MaxYields = cmp.Or(s.maxYields, w.policy.Health.MaxYields)
 	if s.clearsOnRevoke {
 		w.policy.OnRevoke = policy.Clear
@@ -66,35 +69,38 @@ func newWorld(ctx context.Context, s *setting) *world {
 	if s.route.isManaged {
 		w.policy.Election = policy.Managed
 	}
+	if w.hosts = []*host{{process: process{name: "journald"}, world: w}}; s.hasStandby {
+		w.hosts = []*host{{process: process{name: "journald-1"}, world: w}, {process: process{name: "journald-2"}, world: w}}
+	}
 	for _, name := range []string{"a", "b", "c"} {
-		isStarted := func(a act) bool { return a.text == starts(0, name).text }
-		if slices.ContainsFunc(s.beginning, isStarted) {
-			w.nodes = append(w.nodes, &node{name: name})
+		if slices.ContainsFunc(slices.Concat(s.beginning, s.acts), func(a act) bool { return strings.HasPrefix(a.text, name+" starts") }) {
+			w.nodes = append(w.nodes, &node{name: name, route: &s.route, offBeat: time.Duration(len(w.nodes)+1) * offBeat})
 		}
 	}
-	if w.components = []string{"web"}; s.hasTwoLocks {
-		w.components = append(w.components, "db")
+	w.locks = []*lock{{world: w, component: "web", revision: firstRevision}}
+	if s.hasTwoLocks {
+		w.locks = append(w.locks, &lock{world: w, component: "db", revision: firstRevision})
 	}
-	for _, component := range w.components {
-		w.locks = append(w.locks, &lock{world: w, component: component, revision: firstRevision})
+	for _, n := range w.nodes {
+		n.locks = w.locks
 	}
 	for _, kind := range s.faults {
 		w.faults = append(w.faults, kind(w)...)
 	}
-	w.judge = judge{world: w, terms: map[string]*term{}, shown: map[*lock]*term{}, newest: map[*lock]*term{}}
+	w.judge = judge{world: w, terms: map[string]*term{}, epochs: map[uint64]*term{}, pages: map[page]bool{}, accountedUntil: w.began}
 	return w
 }
 
 func (w *world) node(name string) *node {
 	i := slices.IndexFunc(w.nodes, func(n *node) bool { return n.name == name })
 	if i < 0 {
-		panic(w.setting.String() + " names " + name + ", but its beginning must start each replica, and there are only a, b and c")
+		panic(w.setting.String() + " names " + name + ", but it must start each replica, and there are only a, b and c")
 	}
 	return w.nodes[i]
 }
 
 func (w *world) lock(component string) *lock {
-	return w.locks[slices.Index(w.components, component)]
+	return w.locks[slices.IndexFunc(w.locks, func(l *lock) bool { return l.component == component })]
 }
 
 func (w *world) perform(acts []act) {
@@ -104,11 +110,15 @@ func (w *world) perform(acts []act) {
 	w.disturbFor(acts[0].pause)
 	next := &step{kind: scripted, text: acts[0].text, run: func() {
 		w.disturbFor(0)
+		clear(w.offered)
 		acts[0].do(w)
 		w.perform(acts[1:])
 	}}
 	w.after(acts[0].pause+offBeat, &step{run: func() {
 		w.isSearching = len(acts) <= len(w.acts)
+		if len(acts) == len(w.acts) {
+			w.firstAct = next
+		}
 		w.add(next)
 	}})
 }
