@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/testenv/idp"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 // The repeated check of the sender passes here, as it does while a session can't be verified.
@@ -54,6 +55,51 @@ func TestBrowserGetsAPageForAFailedSignIn(t *testing.T) {
 	p.SignInAs(idp.Claims{"groups": "others"})
 	require.Equal(t, 303, b.signIn().status)
 	require.Contains(t, open(403, "/?group=shop"), `href="./auth/login?next=`+next+`"`)
+}
+
+// hangingProvider never answers the requests for one path.
+type hangingProvider struct {
+	*idp.Provider
+	path string
+}
+
+func (p *hangingProvider) RoundTrip(r *http.Request) (*http.Response, error) {
+	p.Hangs.Store(r.URL.Path == p.path)
+	return p.Provider.RoundTrip(r)
+}
+
+func TestBrowserGetsAPageWhenTheProviderHangs(t *testing.T) {
+	for _, path := range []string{"/.well-known/openid-configuration", "/keys", "/token", "/userinfo"} {
+		t.Run(path[1:], func(t *testing.T) {
+			virtual.Test(t, func(t *testing.T) {
+				p := idp.New(t)
+				p.SignInAs(idp.Claims{"email": nil}) // so that the sign-in needs UserInfo
+				p.SetUserInfo(idp.Claims{"email": idp.Email})
+				provider := &hangingProvider{p, path}
+				b := startBrowserWith(t, p, oidcControlThrough(provider, p.URL, "", "key"))
+				login := "/auth/login?next=" + url.QueryEscape("/?group=shop")
+				last := login // the first request that needs the path
+				if path == "/token" || path == "/userinfo" {
+					last = "/auth/callback?" + b.authorize(login).Encode()
+				}
+
+				answered := make(chan answer, 1)
+				go func() { answered <- b.send("GET", last, "", "Accept", "text/html") }()
+				select {
+				case a := <-answered:
+					require.Equal(t, http.StatusServiceUnavailable, a.status, a.body)
+					require.Contains(t, a.body, "The sign-in has failed")
+					require.Contains(t, a.body, `href="..`+login+`"`)
+				case <-time.After(10 * time.Second):
+					t.Fatal("the browser still waits")
+				}
+				require.NotContains(t, b.cookies, "journald-session")
+
+				provider.path = ""
+				require.Equal(t, "/?group=shop", b.callback(b.authorize(login)).header.Get("Location"), "the link tries again")
+			})
+		})
+	}
 }
 
 func TestBrowserGetsAPageWithoutAToken(t *testing.T) {

@@ -23,14 +23,18 @@ import (
 func oidcControl(p *idp.Provider) *access.Control { return oidcControlBelow(p, "", "key") }
 
 func oidcControlBelow(p *idp.Provider, path, sessionKey string) *access.Control {
+	return oidcControlThrough(p, p.URL, path, sessionKey)
+}
+
+func oidcControlThrough(transport http.RoundTripper, issuer, path, sessionKey string) *access.Control {
 	return &access.Control{
 		Rules: access.Rules{{Role: "admin", To: []string{"oidc-group:sre"}}},
 		Authenticators: []access.Authenticator{jwtauth.NewOIDC(jwtauth.OIDCOptions{
-			Issuer: p.URL, Audience: idp.ClientID, NameClaim: "email", GroupsClaim: "groups",
+			Issuer: issuer, Audience: idp.ClientID, NameClaim: "email", GroupsClaim: "groups",
 			Redirect:     "http://journald.invalid" + path + "/auth/callback",
 			ClientSecret: func() string { return idp.ClientSecret },
 			SessionKey:   func(context.Context) ([]byte, error) { return []byte(sessionKey), nil },
-			Client:       &http.Client{Transport: p}, Logger: slog.New(slog.DiscardHandler),
+			Client:       &http.Client{Transport: transport}, Logger: slog.New(slog.DiscardHandler),
 		})},
 	}
 }
