@@ -8,6 +8,8 @@
 // results. Whether the hash is correct for the journal is left to `journald
 // verify`, which applies all records.
 //
+// A snapshot can also be read by group, see [Store.GroupView].
+//
 // The [Keeper] makes snapshots on the active instance. It has a view of its own
 // and never blocks the projector.
 package archive

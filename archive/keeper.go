@@ -184,13 +184,14 @@ func (k *Keeper) newRun(ctx context.Context) (*activeRun, error) {
 		r.lastSnapshotSize = snapshot.Bytes
 	}
 
-	r.view, err = k.opts.Store.loadNewest(ctx, snapshots, func(s Snapshot) bool {
+	r.view, err = k.opts.Store.loadNewest(ctx, snapshots, "", func(s Snapshot) bool {
 		// After a cut an older one may need lost records, or be one that a restore has refused.
 		return r.sealFrom == 0 || s.Sequence < r.sealFrom || k.opts.Store.isCut(1)
 	})
 	if err != nil {
 		return nil, err
 	}
+	r.view.KeepVerdicts()
 	if r.next = r.view.Sequence() + 1; r.sealFrom > 0 {
 		r.next = min(r.next, r.sealFrom)
 	}

@@ -83,25 +83,18 @@ type packedSnapshot struct {
 
 // compressView returns the compressed content of a view.
 func compressView(v *view.View) (*packedSnapshot, error) {
-	var compressed bytes.Buffer
-	w, err := zstd.NewWriter(&compressed, zstd.WithEncoderConcurrency(1))
+	compressed, err := packView(v)
 	if err != nil {
 		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
-	text := &countingWriter{Writer: w}
-	if err := errors.Join(v.Snapshot(text), w.Close()); err != nil {
-		return nil, fmt.Errorf("compress a snapshot: %w", err)
-	}
-	pad(&compressed, text.count)
-
 	return &packedSnapshot{
 		Snapshot: Snapshot{
 			Sequence: v.Sequence(),
 			Time:     v.Time(),
 			ViewHash: v.Hash(),
-			Bytes:    uint64(compressed.Len()),
+			Bytes:    uint64(len(compressed)),
 		},
-		data: compressed.Bytes(),
+		data: compressed,
 	}, nil
 }
 
@@ -119,16 +112,6 @@ func pad(compressed *bytes.Buffer, text int64) {
 	for maxText(compressed.Len()) < text {
 		compressed.WriteString("\x50\x2a\x4d\x18\x00\x00\x00\x00")
 	}
-}
-
-type countingWriter struct {
-	io.Writer
-	count int64
-}
-
-func (w *countingWriter) Write(p []byte) (int, error) {
-	w.count += int64(len(p))
-	return w.Writer.Write(p)
 }
 
 // decompress calls read with the decompressed content of stored.
@@ -164,13 +147,19 @@ func (s *Snapshot) restore(stored []byte) (v *view.View, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+	if err := s.checkName(v, v.Hash()); err != nil {
+		return nil, err
+	}
+	restoreTrail(v, stored)
+	return v, nil
+}
 
+func (s *Snapshot) checkName(v *view.View, hash string) error {
 	switch {
 	case v.Sequence() != s.Sequence, !v.Time().Equal(s.Time):
-		return nil, fmt.Errorf("%w: it ends with record %d at %s",
-			ErrDamaged, v.Sequence(), v.Time().Format(time.RFC3339Nano))
-	case v.Hash() != s.ViewHash:
-		return nil, fmt.Errorf("%w: the hash of its view is %s", ErrDamaged, v.Hash())
+		return fmt.Errorf("%w: it ends with record %d at %s", ErrDamaged, v.Sequence(), v.Time().Format(time.RFC3339Nano))
+	case hash != s.ViewHash:
+		return fmt.Errorf("%w: the hash of its view is %s", ErrDamaged, hash)
 	}
-	return v, nil
+	return nil
 }

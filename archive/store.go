@@ -142,11 +142,17 @@ func completeObjects(
 // a snapshot is newer than the end of the journal, View returns it, so that the
 // caller can detect the missing records.
 func (s *Store) View(ctx context.Context, accept func(Snapshot) bool) (*view.View, error) {
+	return s.GroupView(ctx, "", accept)
+}
+
+// GroupView is like [Store.View], but the view may lack all groups except one, unless that is "".
+// Its cost then hardly depends on the others.
+func (s *Store) GroupView(ctx context.Context, group string, accept func(Snapshot) bool) (*view.View, error) {
 	snapshots, err := s.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.loadNewest(ctx, snapshots, accept)
+	return s.loadNewest(ctx, snapshots, group, accept)
 }
 
 // usableSnapshots returns the snapshots that this version of journald can
@@ -169,14 +175,14 @@ func usableSnapshots(snapshots []Snapshot) []Snapshot {
 // loadNewest restores the newest usable snapshot that the function accept
 // selects.
 func (s *Store) loadNewest(
-	ctx context.Context, snapshots []Snapshot, accept func(Snapshot) bool,
+	ctx context.Context, snapshots []Snapshot, group string, accept func(Snapshot) bool,
 ) (*view.View, error) {
 	for _, snapshot := range slices.Backward(usableSnapshots(snapshots)) {
 		if !accept(snapshot) {
 			continue
 		}
 
-		v, err := s.load(ctx, snapshot)
+		v, err := s.load(ctx, snapshot, group)
 		if err == nil {
 			return v, nil
 		}
@@ -193,8 +199,13 @@ func (s *Store) loadNewest(
 	return view.New(), nil
 }
 
-func (s *Store) load(ctx context.Context, snapshot Snapshot) (v *view.View, err error) {
+func (s *Store) load(ctx context.Context, snapshot Snapshot, group string) (v *view.View, err error) {
 	var author identity.Journal
+	if group != "" {
+		if v, author, err = s.loadPart(ctx, snapshot, group); err == nil {
+			return v, s.checkJournal(ctx, snapshot, author)
+		}
+	}
 	err = s.readObject(ctx, snapshot, func(stored []byte) error {
 		author = identity.OfSnapshot(stored)
 		v, err = snapshot.restore(stored)

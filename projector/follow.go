@@ -99,7 +99,6 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 			logCalls = append(logCalls, messages...)
 			logCalls = append(logCalls, p.warnOfEndedDuties(r, duties)...)
 		}
-		p.verdicts.add(r.Sequence, result)
 		if _, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied && r.Event.Component != "" && p.core.Active() {
 			p.queueDrop(r.Event.Group, r.Event.Component, r.Sequence)
 		}

@@ -126,11 +126,15 @@ func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
 	isLater := seconds > 0 || (seconds == 0 && r.Time.Nanosecond() > v.time.Nanosecond())
 	if len(v.clock.Steps) == 0 && isLater && seconds < int64(maxClockSkew/time.Second) {
 		v.time = r.Time.UTC() // nearly all records are neither a step nor a leap
-		v.queue.now = max(v.queue.now, timestampOf(v.time))
+		v.queue.now, v.isBehind = max(v.queue.now, timestampOf(v.time)), false
 		return nil
 	}
 	from, to := v.time, v.TimeOf(r)
 	v.time, v.queue.now = to, max(v.queue.now, timestampOf(to))
+	// The view's time stands still for as long as the records are behind it, so the first of them tells it all.
+	wasBehind := v.isBehind
+	v.isBehind = r.Time.Before(to)
+	v.isTied = v.isTied || (v.isBehind && !wasBehind) || to.Before(from)
 	if !feature.ClockSteps.In(v.rulesVersion) {
 		return nil
 	}
@@ -147,7 +151,7 @@ func (v *View) advanceClock(r *journal.Record) (step *ClockStep) {
 			v.restoreDates(last)
 			step = new(*last)
 		}
-		h.Moved = nil
+		h.Moved, v.isTied = nil, true
 	}
 	if l.length() > maxClockSkew {
 		h.Leaps = slices.DeleteFunc(h.Leaps, func(older leap) bool { return older.length() <= l.length() })

@@ -56,7 +56,21 @@ type groupHashCache struct {
 // the SHA-256 of each component's JSON, by name, and the hash of Group.Released if it has one.
 //
 // Only those parts are hashed that have changed since the last call.
-func (v *View) Hash() string {
+func (v *View) Hash() string { return v.HashAmong(nil, nil) }
+
+// GroupHashes returns the hashes of all groups by name, one after the other.
+func (v *View) GroupHashes() (all []byte) {
+	v.Hash()
+	v.hashes.mu.Lock()
+	defer v.hashes.mu.Unlock()
+	for _, g := range v.hashes.groups {
+		all = append(all, g.hashCache.sum[:]...)
+	}
+	return all
+}
+
+// HashAmong returns the hash of a view that has further groups, given their [View.GroupHashes].
+func (v *View) HashAmong(before, after []byte) string {
 	h := &v.hashes
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -86,9 +100,11 @@ func (v *View) Hash() string {
 		ForgetAfter:    policy.Duration(v.forgetAfter),
 		Owner:          v.owner,
 	})
+	h.hasher.Write(before)
 	for _, g := range h.groups {
 		h.hasher.Write(g.hashCache.sum[:])
 	}
+	h.hasher.Write(after)
 	return formatHash(v.stateVersion, h.hasher.Sum(nil))
 }
 

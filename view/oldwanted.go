@@ -15,7 +15,10 @@ import (
 // assumeDemands is called under the old rules, just before they end. What paged nobody under them
 // stays quiet until its next use, and so does the last vacancy of an import. No past time changes.
 func (v *View) assumeDemands(lastRecord time.Time) {
-	isImport := v.lastProjectorRecord <= 1 && !feature.Batches.In(v.rulesVersion) // no instance has acted on these records
+	if len(v.groups) == 0 {
+		return
+	}
+	isImport := v.acted() <= 1 && !feature.Batches.In(v.rulesVersion) // no instance has acted on these records
 	until := v.time
 	if isImport {
 		until = lastRecord // a log says nothing about the time after its end

@@ -107,15 +107,15 @@ func (v *View) addPendingTransfer(g *Group, c *Component) {
 
 // extendTransferDeadlines restarts, at a takeover, the timeout of the transfers
 // that were ordered while no projector was acting. These are the transfers
-// after the sequence acted, the previous projector's last record.
-func (v *View) extendTransferDeadlines(acted uint64) {
+// after the previous projector's last record.
+func (v *View) extendTransferDeadlines() {
 	for c, g := range v.transfers {
 		order := c.handoverState().Transfer
 		if order == nil {
 			delete(v.transfers, c)
 			continue
 		}
-		if order.Sequence > acted && !order.Until.IsZero() {
+		if order.Sequence > v.acted() && !order.Until.IsZero() {
 			order.Until = v.time.Add(cmp.Or(g.transferLifetime(), time.Duration(g.Policy.Lease.Duration)))
 			c.isCachedHashValid = false
 			g.hashCache.valid = false

@@ -1,0 +1,105 @@
+package archive_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+const manyGroups = 600
+
+// viewOfManyGroups returns one whose snapshot has several frames and several chunks.
+func (w *testArchive) viewOfManyGroups() *view.View {
+	var all []journal.Event
+	for i := range manyGroups {
+		var address strings.Builder
+		for range 30 {
+			address.WriteString(rand.Text())
+		}
+		pair := events(0, 2)
+		pair[1].Data.(*journal.Confirm).Address = address.String()
+		for j := range pair {
+			pair[j].ID, pair[j].Group = fmt.Sprint(i, "-", j), fmt.Sprint("g", i)
+		}
+		all = append(all, pair...)
+	}
+	_, err := w.log.Append(w.tb.Context(), all[:manyGroups]...)
+	require.NoError(w.tb, err)
+	_, err = w.log.Append(w.tb.Context(), all[manyGroups:]...)
+	require.NoError(w.tb, err)
+	v := view.New()
+	v.KeepVerdicts()
+	w.applyUpTo(v, 2*manyGroups)
+	return v
+}
+
+// oneOlder is an archive with one snapshot.
+type oneOlder struct {
+	archive.Older
+	snapshot archive.Snapshot
+	content  []byte
+}
+
+func (o *oneOlder) LastCut() uint64               { return o.snapshot.Sequence }
+func (o *oneOlder) Snapshots() []archive.Snapshot { return []archive.Snapshot{o.snapshot} }
+func (o *oneOlder) GetSnapshot(context.Context, archive.Snapshot) ([]byte, error) {
+	return o.content, nil
+}
+
+func TestSnapshotIsReadByGroup(t *testing.T) {
+	t.Parallel()
+	w := newTestArchive(t)
+	whole := w.viewOfManyGroups()
+	check := func(store *archive.Store, maxGroups int) {
+		t.Helper()
+		for _, group := range []string{"a", "g0", "g333", "g4000", "g99", "z"} {
+			got, err := store.GroupView(t.Context(), group, acceptAll)
+			require.NoError(t, err)
+			require.LessOrEqual(t, len(got.Groups()), maxGroups)
+			want, err := view.Restore(strings.NewReader(string(snapshotText(t, whole))))
+			require.NoError(t, err)
+			got.Narrow(group)
+			want.Narrow(group)
+			require.Equal(t, string(snapshotText(t, want)), string(snapshotText(t, got)))
+		}
+	}
+
+	last, err := w.log.Read(t.Context(), whole.Sequence(), 1)
+	require.NoError(t, err)
+	snapshot, content, err := archive.Pack(whole, &last[0])
+	require.NoError(t, err)
+	older := &oneOlder{snapshot: snapshot, content: content}
+	archived, err := archive.New(w.log.JetStream(), archive.Options{Records: w.log, Older: older, MaxBytes: 1 << 20, Logger: w.logger})
+	require.NoError(t, err)
+	check(archived, manyGroups/4)
+
+	_, err = w.store.Save(t.Context(), whole)
+	require.NoError(t, err)
+	require.Greater(t, w.infos()[0].Chunks, uint32(2))
+	check(w.store, manyGroups/4)
+	text, err := w.store.Text(t.Context(), w.list()[0])
+	require.NoError(t, err)
+	require.Equal(t, snapshotText(t, whole), text, "a reader that knows no index gets the same text")
+	verdict, _, _ := w.newestView().Trail().Verdicts.Get(1)
+	require.Equal(t, view.Applied, verdict)
+
+	w.putObject(snapshot.Name(), compress(t, text)) // without an index
+	check(w.store, manyGroups)
+	require.Equal(t, whole.Sequence(), w.newestView().Trail().Since)
+
+	whole.Group("g333").Paused = true // the index keeps the former hash
+	_, altered, err := archive.Pack(whole, &last[0])
+	require.NoError(t, err)
+	w.putObject(snapshot.Name(), altered)
+	got, err := w.store.GroupView(t.Context(), "g333", acceptAll)
+	require.NoError(t, err)
+	require.Zero(t, got.Sequence(), "an altered group is refused")
+}
