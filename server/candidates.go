@@ -75,7 +75,7 @@ func (s *Server) getCandidate(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), r.PathValue("group"), query)
 	if err != nil {
 		return err
 	}

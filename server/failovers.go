@@ -21,7 +21,7 @@ func (s *Server) getFailovers(w http.ResponseWriter, r *http.Request) error {
 	if err := s.service.AwaitCurrentView(r.Context()); err != nil {
 		return err
 	}
-	index, err := s.service.Timelines().ForRange(r.Context(), q.Range, time.Now())
+	index, err := s.service.Timelines().ForRange(r.Context(), q.group, q.Range, time.Now())
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	scope.part = service.PartOf(r.Context())
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), scope.group, query)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (s *Server) getGroup(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), r.PathValue("group"), query)
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
 	}
 	scope.part = service.PartOf(r.Context())
 
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), scope.group, query)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
@@ -213,4 +216,59 @@ func TestConcurrentHistoricViews(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+// The list of all groups comes from the whole view, and that of one group from its own fold.
+func TestOneGroupOfThePastWithTheLeastRole(t *testing.T) {
+	t.Parallel()
+	m := startTeams(t, options{initialView: func(h *harness) *view.View {
+		all := turns(0, 400)
+		for i := range all {
+			all[i].Group = strings.Replace(all[i].Group, "past", "team-b", 1)
+		}
+		_, err := h.log.Append(h.tb.Context(), all...)
+		require.NoError(h.tb, err)
+		return h.journalOf(0, 100, 250, 400)
+	}})
+	for n := 1; n < 400; n += 23 {
+		var r api.Record
+		require.NoError(t, json.Unmarshal([]byte(m.expect(200, "root", fmt.Sprint("GET /v1/events/", n), "")), &r))
+		for _, when := range []string{fmt.Sprint("seq:", n), r.Time.Format(time.RFC3339Nano)} {
+			path := "GET " + at("/v1/groups", when)
+			require.Equal(t, m.expect(200, "web", path, ""), m.expect(200, "web", path+"&group=team-b", ""))
+		}
+		entries := func(query string) []string {
+			all := m.expect(200, "web", fmt.Sprintf("GET /v1/replay?from=seq:%d&to=seq:397&only=term,ended%s", n, query), "")
+			return slices.DeleteFunc(strings.Split(all, "\n"), func(line string) bool {
+				return !strings.Contains(line, `"what"`) || strings.Contains(line, `"open"`)
+			})
+		}
+		require.Equal(t, entries(""), entries("&group=team-b"))
+	}
+	m.expect(403, "web", "GET /v1/replay?group=team-b&complete=true", "")
+	m.expect(200, "web", "GET /v1/replay?group=team-b&component=web&complete=true", "")
+	require.Contains(t, m.expect(404, "root", "GET /v1/groups/team-bb?at=seq:300", ""), `"team-b"`)
+}
+
+// An instance that starts from a snapshot knows the verdicts before it without a replay.
+func TestVerdictsComeWithTheSnapshot(t *testing.T) {
+	t.Parallel()
+	h := start(t, options{initialView: func(h *harness) *view.View {
+		v := h.journalOf(longAgo)
+		v.KeepVerdicts()
+		h.goOn(v, longAgo)
+		_, err := h.archive.Save(t.Context(), v)
+		require.NoError(t, err)
+		v, err = h.archive.View(t.Context(), func(archive.Snapshot) bool { return true })
+		require.NoError(t, err)
+		return v
+	}})
+	all, err := h.log.Read(t.Context(), 1, longAgo)
+	require.NoError(t, err)
+	v := view.New()
+	for i := range all {
+		want := v.Apply(&all[i])
+		verdict, reason, _ := h.projector.Verdict(all[i].Sequence)
+		require.Equal(t, []any{want.Verdict, want.Reason}, []any{verdict, reason})
+	}
 }

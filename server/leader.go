@@ -38,7 +38,7 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 		return api.BadQuery("candidate", "is empty; omit it to get any leader")
 	}
 
-	reader, err := s.viewWithConsistency(r.Context(), query)
+	reader, err := s.viewWithConsistency(r.Context(), r.PathValue("group"), query)
 	if err != nil {
 		return err
 	}
@@ -69,10 +69,10 @@ func (s *Server) getLeader(w http.ResponseWriter, r *http.Request) error {
 
 // viewWithConsistency is requestedView for a route with the parameter
 // consistency.
-func (s *Server) viewWithConsistency(ctx context.Context, query url.Values) (*history.Moment, error) {
+func (s *Server) viewWithConsistency(ctx context.Context, group string, query url.Values) (*history.Moment, error) {
 	switch {
 	case !query.Has("consistency"):
-		return s.requestedView(ctx, query)
+		return s.requestedView(ctx, group, query)
 	case query.Get("consistency") != "strong":
 		return nil, api.BadQuery("consistency", "is not strong; omit it for an answer that may be up to 10 s old")
 	case query.Has("at"):

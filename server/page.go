@@ -70,7 +70,7 @@ func (s *Server) getWebPage(w http.ResponseWriter, r *http.Request) error {
 
 	report := s.opts.Status.Report()
 	data := pageData{Query: query, Scripts: s.webPage.scripts, Title: "Leaders", Upgrade: report.UpgradeNotice()}
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), query.Get("group"), query)
 	if err != nil {
 		// Fall back to the latest state known here, with a warning.
 		data.StaleWarning = api.AsError(r.Context(), s.log, err).Detail

@@ -279,7 +279,8 @@ func (s *Server) fillTimelinePage(
 func (s *Server) addTermsTable(
 	ctx context.Context, reader *history.Moment, key componentKey, limit int, d *pageData,
 ) (err error) {
-	all, hasOlder := rememberedTerms(reader, &api.Leader{Group: key.group, Component: key.component}, 0)
+	known := history.RememberedTerms(reader, key.group, key.component)
+	all, hasOlder := known.List, known.HasOlder
 	table := termsTable{
 		Group:     key.group,
 		Component: key.component,
@@ -289,7 +290,7 @@ func (s *Server) addTermsTable(
 	newest := all[:min(len(all), limit)]
 	table.Terms = s.indexedTerms(key, newest)
 	if table.Terms == nil {
-		table.Terms, err = s.describeTerms(ctx, newest)
+		table.Terms, err = s.describeTerms(ctx, key, newest, nil)
 	}
 	for i := range table.Terms {
 		if t := &table.Terms[i]; t.Cause != nil {
@@ -302,8 +303,8 @@ func (s *Server) addTermsTable(
 
 // indexedTerms describes consecutive terms without reading records. It returns
 // nil if the index lacks one.
-func (s *Server) indexedTerms(key componentKey, terms []*rememberedTerm) (out []api.Term) {
-	isUnusual := func(t *rememberedTerm) bool { return t.Late != nil || (t.Ended == 0 && t.Until != 0) }
+func (s *Server) indexedTerms(key componentKey, terms []history.Term) (out []api.Term) {
+	isUnusual := func(t history.Term) bool { return t.Late != nil || (t.Ended == 0 && t.Until != 0) }
 	if len(terms) == 0 || slices.ContainsFunc(terms, isUnusual) {
 		return nil
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +17,14 @@ import (
 // getReplay serves GET /v1/replay. It streams the entries of `journald replay`
 // for the sender's part, and then their summary, as server-sent events.
 func (s *Server) getReplay(w http.ResponseWriter, r *http.Request) error {
-	o, err := parseReplayOptions(r.URL.RawQuery)
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "only", "longerThan", "hindsight", "complete")
+	if err != nil {
+		return err
+	}
+	o, err := parseReplayOptions(query)
+	if err == nil {
+		err = checkComplete(query, service.PartOf(r.Context()), &o)
+	}
 	if err != nil {
 		return err
 	}
@@ -44,11 +52,16 @@ func (s *Server) getReplay(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func parseReplayOptions(raw string) (o replay.Options, err error) {
-	query, err := parseQuery(raw, "group", "component", "from", "to", "only", "longerThan")
-	if err != nil {
-		return o, err
+// checkComplete refuses a replay that would lack entries, if the sender prefers that.
+func checkComplete(query url.Values, part *service.Part, o *replay.Options) error {
+	wantsAll, err := parseBool(query, "complete")
+	if wantsAll && part != nil && (o.Group == "" || !part.Has(o.Group, o.Component)) {
+		return api.NewError(http.StatusForbidden, "forbidden", "you may read only a part of this replay; omit complete")
 	}
+	return err
+}
+
+func parseReplayOptions(query url.Values) (o replay.Options, err error) {
 	o.Group, o.Component = query.Get("group"), query.Get("component")
 	if query.Has("only") {
 		o.Kinds = strings.Split(query.Get("only"), ",")
@@ -57,6 +70,11 @@ func parseReplayOptions(raw string) (o replay.Options, err error) {
 		return o, api.BadQuery("only", "has a word that is none of "+joinWords(replay.EntryKinds()))
 	}
 	o.Hindsight = slices.Equal(o.Kinds, []string{replay.Gap, replay.Unobserved})
+	if query.Has("hindsight") {
+		if o.Hindsight, err = parseBool(query, "hindsight"); err != nil {
+			return o, err
+		}
+	}
 	if query.Has("longerThan") {
 		if o.LongerThan, err = duration.Parse(query.Get("longerThan")); err != nil {
 			return o, api.BadQuery("longerThan", "is not a duration, such as 1s")

@@ -95,7 +95,7 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 		return nil, err
 	}
 
-	index, err := s.service.Timelines().ForReport(ctx, from, to, now)
+	index, err := s.service.Timelines().ForReport(ctx, q.group, from, to, now)
 	if err != nil {
 		return nil, err
 	}

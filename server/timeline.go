@@ -59,7 +59,7 @@ func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	index, err := s.service.Timelines().ForRange(ctx, q.Range, time.Now())
+	index, err := s.service.Timelines().ForRange(ctx, q.group, q.Range, time.Now())
 	if err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 // requestedView returns a reader of the view at the time in the query parameter
-// at. Without this parameter it is the current view.
-func (s *Server) requestedView(ctx context.Context, query url.Values) (*history.Moment, error) {
+// at. Without this parameter it is the current view. A past one may have only the named group.
+func (s *Server) requestedView(ctx context.Context, group string, query url.Values) (*history.Moment, error) {
 	if !query.Has("at") {
 		return s.service.CurrentView(), s.service.AwaitCurrentView(ctx)
 	}
@@ -34,7 +34,7 @@ func (s *Server) requestedView(ctx context.Context, query url.Values) (*history.
 		return nil, api.BadQuery("at", "is empty; write RFC 3339 (2026-08-01T10:00:00Z), -15m, or seq:N")
 	}
 
-	moment, err := s.service.ViewAt(ctx, position)
+	moment, err := s.service.ViewAt(ctx, group, position)
 	if err == nil && moment.NewestRecord < position.Sequence {
 		return nil, api.BadQuery("at", fmt.Sprintf("is not known: a restore has skipped the sequences after seq:%d", moment.NewestRecord))
 	}

@@ -30,7 +30,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request) error {
 			fmt.Sprintf("has more than %d characters, the limit for names", maxNameLength))
 	}
 
-	reader, err := s.requestedView(r.Context(), query)
+	reader, err := s.requestedView(r.Context(), r.PathValue("group"), query)
 	if err != nil {
 		return err
 	}

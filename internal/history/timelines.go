@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
@@ -22,6 +23,11 @@ const (
 
 	// An index of up to smallIndex entries may keep records that retention has cut.
 	smallIndex = maxIndexEntries / 10
+
+	bytesPerEntry = 64
+
+	// maxGroupVersion limits the groups that get an index of their own to those that are read in about indexingTime.
+	maxGroupVersion = 100_000
 
 	// WarmUpDelay is the time after which the live index is extended in the
 	// background to cover warmUpRange. A takeover by this instance is likely to
@@ -46,19 +52,18 @@ const (
 //	journal  1 ------------------------------------------ now
 //	                <--[ past ]           <--[ live       ]-->
 //
-// Only the most recently created past index is kept.
+// A query about one group that the live index does not cover gets an index of that group,
+// unless the group is large. Only the live index stays; the others are cached.
 type Timelines struct {
 	views      *Views
-	readView   func(func(*view.View))         // no record is applied meanwhile
 	lastCut    func() uint64                  // the newest record that is only in the archive
 	live       atomic.Pointer[timeline.Index] // ends with the current view
-	past       atomic.Pointer[timeline.Index] // nil until a query needs it
 	extendLock chan struct{}                  // a channel, so that waiting can be canceled
 }
 
 // NewTimelines returns the indexes of a journal, which follow its projector.
 func NewTimelines(p *projector.Projector, views *Views, log Log) *Timelines {
-	t := &Timelines{views: views, readView: p.Read, lastCut: func() uint64 { return 0 }, extendLock: make(chan struct{}, 1)}
+	t := &Timelines{views: views, lastCut: func() uint64 { return 0 }, extendLock: make(chan struct{}, 1)}
 	if l, ok := log.(interface{ LastCut() uint64 }); ok {
 		t.lastCut = l.LastCut
 	}
@@ -68,7 +73,7 @@ func NewTimelines(p *projector.Projector, views *Views, log Log) *Timelines {
 }
 
 func (t *Timelines) beginLive() {
-	t.readView(func(v *view.View) { t.live.Store(timeline.New(v, maxIndexEntries)) })
+	t.views.Present(func(v *view.View) { t.live.Store(timeline.New(v, maxIndexEntries)) })
 }
 
 // Live returns the index that ends with the current view.
@@ -105,7 +110,7 @@ func (t *Timelines) warmUp(ctx context.Context, delay time.Duration) {
 		// elections.
 		pause = time.Since(began)
 		if err != nil && ctx.Err() == nil {
-			t.views.logger.WarnContext(ctx, "can't index older records for the timeline, retrying", "error", err)
+			t.views.Logger.WarnContext(ctx, "can't index older records for the timeline, retrying", "error", err)
 			pause += delay
 		}
 	}
@@ -118,10 +123,11 @@ func needsOlderRecords(e timeline.Extent, from replay.Position) bool {
 }
 
 // ForRange returns an index with the end of a range, and with as much of the
-// rest as can be read in indexingTime.
-func (t *Timelines) ForRange(
-	ctx context.Context, r timeline.Range, now time.Time,
-) (*timeline.Index, error) {
+// rest as can be read in indexingTime. Unless group is [AllGroups], it may lack the others.
+func (t *Timelines) ForRange(ctx context.Context, group string, r timeline.Range, now time.Time) (*timeline.Index, error) {
+	if index, err := t.ofGroup(ctx, group, r.From); index != nil || err != nil {
+		return index, err
+	}
 	index, err := t.indexContaining(ctx, r.To, now)
 	if err != nil {
 		return nil, err
@@ -133,12 +139,69 @@ func (t *Timelines) extendForAWhile(ctx context.Context, index *timeline.Index, 
 	for began := time.Now(); err == nil && needsOlderRecords(index.Extent(), from) && time.Since(began) < indexingTime; {
 		err = t.extendBackward(ctx, index, from)
 	}
+	if index != t.Live() {
+		cached(&t.views.cache, take, func(x *timeline.Index) bool { return x == index })
+		t.views.cache.add(index, index.Extent().Entries*bytesPerEntry)
+	}
 	return err
+}
+
+// groupIndex is the index of one group, and the fold that it follows.
+type groupIndex struct {
+	*timeline.Index
+	fold *fold
+}
+
+// ofGroup returns an index of one group from before a position up to the present. It
+// is nil if the live index has all that, or if the group has to be read with the others.
+func (t *Timelines) ofGroup(ctx context.Context, group string, from replay.Position) (*timeline.Index, error) {
+	var isLarge bool
+	t.views.Present(func(v *view.View) { isLarge = v.Group(group) != nil && v.Group(group).Version > maxGroupVersion })
+	if group == AllGroups || isLarge || t.Live().Extent().StartsBefore(from) {
+		return nil, nil
+	}
+	release, err := t.views.replays.Await(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
+	now := t.views.present()
+	x := cached(&t.views.cache, take, func(x *groupIndex) bool {
+		return x.fold.group == group && x.fold.sequence >= now.Since && x.Extent().StartsBefore(from)
+	})
+	if x == nil {
+		f, err := t.views.beginGroup(ctx, group, now.Since, func(s archive.Snapshot) bool {
+			return s.Sequence <= now.sequence && from.Before(s.Sequence, s.Time)
+		})
+		if f == nil {
+			return nil, err
+		}
+		x = &groupIndex{timeline.New(f.view, maxIndexEntries), f}
+	}
+	if err := x.fold.index(ctx, x.Index, now.sequence); errors.Is(err, api.ErrLost) {
+		return nil, nil // the shared index grows backward as far as it can
+	} else if err != nil {
+		return nil, err
+	}
+	t.views.cache.add(x, sizeOf(x.fold.view)+x.Extent().Entries*bytesPerEntry)
+	return x.Index, nil
+}
+
+// index adds the records up to a sequence to an index of the fold's view, which also notes the time of the first.
+func (f *fold) index(ctx context.Context, x *timeline.Index, end uint64) error {
+	return f.each(ctx, end, func(r *journal.Record) error {
+		x.Add(r, f.view.Apply(r))
+		return nil
+	}, 1)
 }
 
 // ForReport is like [Timelines.ForRange], but the index also has the records
 // that follow a range in the past, since these may change its figures.
-func (t *Timelines) ForReport(ctx context.Context, from, to, now time.Time) (*timeline.Index, error) {
+func (t *Timelines) ForReport(ctx context.Context, group string, from, to, now time.Time) (*timeline.Index, error) {
+	if index, err := t.ofGroup(ctx, group, replay.Position{Time: from}); index != nil || err != nil {
+		return index, err
+	}
 	index, err := t.indexBeyond(ctx, replay.Position{Time: to}, now)
 	if err != nil {
 		return nil, err
@@ -154,13 +217,13 @@ func (t *Timelines) indexBeyond(ctx context.Context, p replay.Position, now time
 	if live.StartsBefore(p) || !p.Time.Before(now) {
 		return index, nil
 	}
-	hv, err := t.views.at(ctx, p, now)
+	next, err := t.views.firstAfter(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 
-	later := replay.Position{Time: hv.nextRecordTime.Add(tracker.LateRecords)}
-	if hv.nextRecordTime.IsZero() || later.Time.After(now) {
+	later := replay.Position{Time: next.Time.Add(tracker.LateRecords)}
+	if next.Time.IsZero() || later.Time.After(now) {
 		later.Time = now
 	}
 	if live.StartsBefore(later) && !live.IsFull {
@@ -180,23 +243,32 @@ func (t *Timelines) indexContaining(
 	return t.pastIndexAt(ctx, p, now)
 }
 
-// pastIndexAt returns the past index if it covers a position, or else a new one.
-func (t *Timelines) pastIndexAt(ctx context.Context, p replay.Position, now time.Time) (*timeline.Index, error) {
-	hv, err := t.views.at(ctx, p, now)
+// pastIndexAt returns a cached index that covers a position, or else a new one.
+func (t *Timelines) pastIndexAt(ctx context.Context, p replay.Position, now time.Time) (index *timeline.Index, _ error) {
+	sequence := p.Sequence
+	if sequence == 0 {
+		next, err := t.views.firstAfter(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		if sequence = t.Live().Extent().End; next.Sequence != 0 {
+			sequence = next.Previous()
+		}
+	}
+	index = cached(&t.views.cache, share, func(x *timeline.Index) bool {
+		e := x.Extent()
+		return e.Start < sequence && sequence <= e.End
+	})
+	if index != nil {
+		return index, nil
+	}
+
+	hv, err := t.views.at(ctx, AllGroups, p, now)
 	if err != nil {
 		return nil, err
 	}
-	index := t.past.Load()
-	if index != nil {
-		if e := index.Extent(); e.Start < hv.sequence && hv.sequence <= e.End {
-			return index, nil
-		}
-	}
-
-	hv.reader(hv.time).Read(func(v *view.View, _ time.Time, _ view.Liveness) {
-		index = timeline.New(v, maxIndexEntries)
-	})
-	t.past.Store(index)
+	hv.reader(hv.time).Read(func(v *view.View, _ time.Time, _ view.Liveness) { index = timeline.New(v, maxIndexEntries) })
+	index.StopFollowing()
 	return index, nil
 }
 
@@ -217,22 +289,12 @@ func (t *Timelines) extendBackward(ctx context.Context, index *timeline.Index, f
 		return nil
 	}
 
-	end := extent.Start
-	v, err := t.views.nearestSnapshot(ctx, replay.Position{Sequence: end}, end-1)
+	f, err := t.views.beginAll(ctx, upTo(extent.Start-1))
 	if err != nil {
 		return err
 	}
-
-	older := timeline.New(v, maxIndexEntries)
-	err = t.views.replay(ctx, v, end, func(batch []journal.Record) error {
-		for i := range batch {
-			older.Add(&batch[i], v.Apply(&batch[i]))
-			if batch[i].Sequence >= end {
-				return errStopReading
-			}
-		}
-		return nil
-	})
+	older := timeline.New(f.view, maxIndexEntries)
+	err = f.index(ctx, older, extent.Start)
 	if errors.Is(err, api.ErrLost) {
 		index.StopGrowing()
 		return nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
@@ -38,6 +39,14 @@ func (m *monthOfTerms) Follow(_ context.Context, from uint64, apply func([]journ
 		return errors.New("no responders")
 	}
 	return apply(m.records[from-1:])
+}
+
+// Each implements [Reader], for the search of a time.
+func (m *monthOfTerms) Each(_ context.Context, q records.Query, yield func(*journal.Record) bool) error {
+	for i := 0; i < len(m.records) && (m.records[i].Time.Before(q.Since) || yield(&m.records[i])); {
+		i++
+	}
+	return nil
 }
 
 // View implements [Archive].
@@ -69,8 +78,9 @@ func (m *monthOfTerms) restart(t *testing.T) *Timelines {
 		m.records = append(m.records, r)
 	}
 	indexes := &Timelines{
-		views:      NewViews(m, m, slog.New(slog.DiscardHandler)),
-		readView:   func(read func(*view.View)) { read(v) },
+		views: NewViews(Sources{
+			Log: m, Reader: m, Archive: m, Logger: slog.New(slog.DiscardHandler), Present: func(read func(*view.View)) { read(v) },
+		}),
 		lastCut:    m.cut.Load,
 		extendLock: make(chan struct{}, 1),
 	}
@@ -88,7 +98,7 @@ func TestWarmUpIndexesTheLastWeek(t *testing.T) {
 				require.Equal(t, failures+8, month.replays.Load(), "one replay for each day")
 
 				week := timeline.Range{From: replay.Position{Time: time.Now().AddDate(0, 0, -7)}}
-				index, err := indexes.ForRange(t.Context(), week, time.Now())
+				index, err := indexes.ForRange(t.Context(), AllGroups, week, time.Now())
 				require.NoError(t, err)
 				lane := api.ComponentTimeline{Group: "shop", Component: "web"}
 				index.FillLane(&lane, week)
@@ -117,7 +127,7 @@ func TestIndexForAReportGoesBeyondItsRange(t *testing.T) {
 	month := &monthOfTerms{}
 	indexes := month.restart(t)
 	last := month.records[300]
-	index, err := indexes.ForReport(t.Context(), month.records[290].Time, last.Time.Add(time.Second), time.Now())
+	index, err := indexes.ForReport(t.Context(), AllGroups, month.records[290].Time, last.Time.Add(time.Second), time.Now())
 	require.NoError(t, err)
 	require.Equal(t, last.Sequence+1, index.Extent().End)
 }
@@ -135,7 +145,7 @@ func TestReportUpToTheStartOfAFullIndex(t *testing.T) {
 
 		to := indexes.Live().Extent().StartTime
 		from := to.AddDate(0, 0, -2)
-		index, err := indexes.ForReport(t.Context(), from, to, time.Now())
+		index, err := indexes.ForReport(t.Context(), AllGroups, from, to, time.Now())
 		require.NoError(t, err)
 		report := index.Report([]api.ComponentReport{{Group: "shop", Component: "web"}}, from, to, nil)
 		require.Zero(t, report.RequestedFrom)
@@ -151,7 +161,7 @@ func TestALargeIndexBeginsAgainAfterACut(t *testing.T) {
 		sleep.For(t.Context(), time.Hour+time.Second)
 		first := indexes.Live()
 		addTerms := func(n int) {
-			indexes.readView(func(v *view.View) {
+			indexes.views.Present(func(v *view.View) {
 				for range n {
 					r := month.records[0]
 					r.Sequence, r.Time, r.Event.Time = v.Sequence()+1, time.Now(), time.Now()

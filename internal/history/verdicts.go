@@ -3,13 +3,13 @@ package history
 import (
 	"context"
 	"errors"
-	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/lib/jsonscan"
 	"github.com/leadership-journal/journald/internal/wire/cloudevent"
 	"github.com/leadership-journal/journald/journal"
@@ -22,8 +22,8 @@ import (
 // find the verdicts for a page.
 const maxReplayedRecords = 500_000
 
-// pageSize is the number of records that a replay asks for at once.
-const pageSize = 1000
+// groupsPerFold is the ratio of all groups to those of a page from which it is faster to fold each than all.
+const groupsPerFold = 20
 
 // replayedVerdict is the result of applying a record again.
 type replayedVerdict struct {
@@ -34,13 +34,10 @@ type replayedVerdict struct {
 // Verdicts finds the verdicts on records.
 //
 // A verdict, such as applied or stale, is the result of applying a record to
-// the view. It is not stored in the journal, and the projector knows it only
-// for the newest records that it has applied itself, not for those in the snapshot
-// from which it started. Applying is deterministic, so the missing verdicts can
-// be found by restoring an earlier view and applying the records again.
+// the view. It is not stored in the journal. The current view has those on the
+// newest records, and the others are found by applying the records again to an earlier view.
 type Verdicts struct {
 	Views     *Views
-	Reader    Reader
 	Projector *projector.Projector
 }
 
@@ -55,130 +52,88 @@ func (s *Verdicts) Replay() *Replay { return &Replay{verdicts: s} }
 
 // Next returns the verdict on the next record, which the projector has applied.
 func (r *Replay) Next(ctx context.Context, record *journal.Record) (_ view.Verdict, reason string, err error) {
-	if verdict, reason, ok := r.verdicts.Projector.Verdict(record.Sequence); ok {
+	// Once there is a view, it follows all records that may lack a reason, so that it is restored only once.
+	kept, isEnough := r.verdicts.kept(record.Sequence)
+	if isEnough && (r.view == nil || record.Sequence > r.verdicts.Projector.InitialSequence()) {
 		r.view = nil
-		return verdict, reason, nil
+		return kept.Verdict, kept.Reason, nil
 	}
 	if r.view == nil {
-		if r.view, err = r.verdicts.Views.borrow(ctx, record.Sequence-1); err != nil {
+		f, err := r.verdicts.Views.borrow(ctx, AllGroups, record.Sequence-1)
+		if err != nil {
 			return "", "", err
 		}
+		r.view = f.view
 	}
 	result := r.view.Apply(record)
 	return result.Verdict, result.Reason, nil
 }
 
-// verdictsOn returns the verdicts on the records of a page.
-func (s *Verdicts) verdictsOn(ctx context.Context, page []journal.Record) (map[uint64]replayedVerdict, error) {
-	verdicts, applied := make(map[uint64]replayedVerdict, len(page)), s.Projector.Status().Applied
-	for ; len(page) > 0; page = page[:len(page)-1] {
-		sequence := page[len(page)-1].Sequence
-		verdict, reason, ok := s.Projector.Verdict(sequence)
-		if !ok && sequence <= applied {
-			break
-		}
-		verdicts[sequence] = replayedVerdict{verdict, reason}
-	}
-	if len(page) == 0 {
-		return verdicts, nil
-	}
-
-	// Start with "unknown" for each verdict. It remains for the records that
-	// the replay does not reach within its limit.
-	for i := range page {
-		verdicts[page[i].Sequence] = replayedVerdict{
-			Reason: "the verdict is unknown: too many records are before it; request fewer",
-		}
-	}
-
-	v, err := s.Views.borrow(ctx, page[0].Sequence-1)
-	if errors.Is(err, api.ErrLost) {
-		for i := range page {
-			verdicts[page[i].Sequence] = replayedVerdict{Reason: "the verdict is unknown: records before it are lost"}
-		}
-		return verdicts, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	last, remaining := page[len(page)-1].Sequence, maxReplayedRecords
-	isComplete, err := s.replayRange(ctx, page, func(r *journal.Record) bool {
-		result := v.Apply(r)
-		if _, isOnPage := verdicts[r.Sequence]; isOnPage {
-			verdicts[r.Sequence] = replayedVerdict{result.Verdict, result.Reason}
-		}
-		remaining--
-		return r.Sequence < last && remaining > 0
+// kept returns what the current view knows of a verdict. A lost reason is worth a replay only before this instance's start.
+func (s *Verdicts) kept(sequence uint64) (kept replayedVerdict, isEnough bool) {
+	s.Projector.Read(func(v *view.View) {
+		kept.Verdict, kept.Reason, isEnough = v.Trail().Verdicts.Get(sequence)
+		isEnough = isEnough || sequence > v.Sequence() || (kept.Verdict != "" && sequence > s.Projector.InitialSequence())
 	})
-
-	// Keep the view for the next page, unless it has skipped records.
-	if isComplete && err == nil {
-		s.Views.giveBack(v)
-	}
-	return verdicts, err
+	return kept, isEnough
 }
 
-// replayRange passes to yield every record on which the verdicts of a page
-// depend. For a filtered page that includes records between those on the page.
-// isComplete reports whether no record was skipped, so that the replayed view
-// is valid for all groups.
-func (s *Verdicts) replayRange(
-	ctx context.Context, page []journal.Record, yield func(*journal.Record) bool,
-) (isComplete bool, err error) {
-	first, last := page[0].Sequence, page[len(page)-1].Sequence
-
-	// A page of consecutive records needs no reads.
-	if last-first+1 == uint64(len(page)) {
-		for i := range page {
-			if !yield(&page[i]) {
-				return true, nil
-			}
+// verdictsOn returns the verdicts on the records of a page.
+func (s *Verdicts) verdictsOn(ctx context.Context, page []journal.Record) (map[uint64]replayedVerdict, error) {
+	verdicts, missing := make(map[uint64]replayedVerdict, len(page)), map[string][]uint64{}
+	for i := range page {
+		r := &page[i]
+		kept, isEnough := s.kept(r.Sequence)
+		if !isEnough && (r.Err != nil || r.Event.Group == "_") { // no state matters
+			result := view.New().Apply(r)
+			kept = replayedVerdict{result.Verdict, result.Reason}
+		} else if !isEnough {
+			missing[r.Event.Group] = append(missing[r.Event.Group], r.Sequence)
 		}
-		return true, nil
+		verdicts[r.Sequence] = kept
 	}
 
-	// Groups are independent, so one group needs only its own records and the
-	// takeovers, which change the active instance.
-	if group := commonGroup(page); group != "" {
-		subjects := []string{records.Subject(group, "", "")}
-		// Takeovers are stored under the group name "_". For that group the two
-		// filters would overlap, which NATS refuses.
-		if group != "_" {
-			subjects = append(subjects, records.Takeovers())
-		}
-		return false, s.Reader.Each(ctx, records.Query{
-			From:     first,
-			Page:     pageSize,
-			Subjects: subjects,
-		}, yield)
+	var groups int
+	s.Projector.Read(func(v *view.View) { groups = len(v.Groups()) })
+	if len(missing) > 1 && (len(missing) > groups/groupsPerFold || page[0].Sequence <= s.Views.present().Since) {
+		missing = map[string][]uint64{AllGroups: slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(missing))...)))}
 	}
-
-	// The page is not limited to one group, so read every record from its first
-	// one on.
-	err = s.Views.log.Follow(ctx, first, func(batch []journal.Record) error {
-		for i := range batch {
-			if !yield(&batch[i]) {
-				return errStopReading
+	for group, sequences := range missing {
+		why := "too many records are before it; request fewer"
+		if err := s.replay(ctx, group, sequences, verdicts); errors.Is(err, api.ErrLost) {
+			why = "records before it are lost"
+		} else if err != nil {
+			return nil, err
+		}
+		for _, sequence := range sequences {
+			if verdicts[sequence].Verdict == "" {
+				verdicts[sequence] = replayedVerdict{Reason: "the verdict is unknown: " + why}
 			}
+		}
+	}
+	return verdicts, nil
+}
+
+// replay finds the verdicts on some records of a group, or of all.
+func (s *Verdicts) replay(ctx context.Context, group string, sequences []uint64, verdicts map[uint64]replayedVerdict) error {
+	f, err := s.Views.borrow(ctx, group, sequences[0]-1)
+	if err != nil {
+		return err
+	}
+	remaining := maxReplayedRecords
+	err = f.each(ctx, sequences[len(sequences)-1], func(r *journal.Record) error {
+		if result := f.view.Apply(r); r.Sequence == sequences[0] {
+			verdicts[r.Sequence], sequences = replayedVerdict{result.Verdict, result.Reason}, sequences[1:]
+		}
+		if remaining--; remaining == 0 {
+			return errStopReading
 		}
 		return nil
 	})
-	if !errors.Is(err, errStopReading) {
-		return false, fmt.Errorf("restore a historic view: %w", err)
+	if err == nil {
+		s.Views.giveBack(f)
 	}
-	return true, nil
-}
-
-// commonGroup returns the group of all records on a page. If they are of
-// several groups, or one of them is not a valid event, it is empty.
-func commonGroup(page []journal.Record) string {
-	group := page[0].Event.Group
-	for i := range page {
-		if page[i].Event.Group != group || page[i].Err != nil {
-			return ""
-		}
-	}
-	return group
+	return err
 }
 
 // Describe returns records with their verdicts.

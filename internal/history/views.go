@@ -1,12 +1,10 @@
 package history
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -31,46 +29,46 @@ type Archive interface {
 	Text(ctx context.Context, s archive.Snapshot) ([]byte, error)
 }
 
-const (
-	maxReplays = 2 // concurrent replays
-	// The cache keeps the last maxCachedViews views, as long as they have
-	// at most maxCachedComponents together. It always keeps the last one.
-	maxCachedViews      = 4
-	maxCachedComponents = 100_000
-)
+// groupArchive can read the snapshot of one group, as [archive.Store] does.
+type groupArchive interface {
+	GroupView(ctx context.Context, group string, fits func(archive.Snapshot) bool) (*view.View, error)
+}
+
+const maxReplays = 2 // concurrent replays
+
+// Sources are those of [Views].
+type Sources struct {
+	Log     Log
+	Reader  Reader
+	Archive Archive // if nil, replays start at the first record
+	Logger  *slog.Logger
+
+	// Present reads the current view. No record is applied meanwhile.
+	Present func(func(*view.View))
+	// LastOn returns the newest sequence of a subject. It is nil if Reader can't lag.
+	LastOn func(ctx context.Context, subject string) (uint64, error)
+}
 
 // Views reconstructs the view (the state that follows from the records)
 // as it was at any position in the journal. It loads the nearest older snapshot
-// and replays the records after it.
+// and replays the records after it. A question about one group reads only that
+// group of both.
 //
-// That is expensive, so few replays run at a time, and their results are kept
-// in two pools:
-//
-//   - The method at returns a cached view. Requests share it, so it never
-//     advances.
-//   - The method borrow hands a view to one caller, which may apply more
-//     records and give it back. A client that pages through the journal thus
-//     continues where its last page ended.
-//
-// It is safe for concurrent use.
+// Few replays run at a time, and their results are cached for a while. It is safe for concurrent use.
 type Views struct {
-	log     Log
-	archive Archive // if nil, replays start at the first record
-	logger  *slog.Logger
+	Sources
 	replays *quota.Quota
-
-	mu            sync.Mutex
-	cached        []*historicView // for at, the least recently used first
-	reusableViews []*view.View    // for borrow, the oldest first
+	cache   cache
 }
 
-// NewViews returns the past views of a journal. snapshots may be nil.
-func NewViews(log Log, snapshots Archive, logger *slog.Logger) *Views {
-	return &Views{log: log, archive: snapshots, logger: logger, replays: quota.New("replays", maxReplays, maxReplays/2)}
+// NewViews returns the past views of a journal.
+func NewViews(s Sources) *Views {
+	return &Views{Sources: s, replays: quota.New("replays", maxReplays, maxReplays/2)}
 }
 
-// historicView is the view at one position of the journal.
+// historicView is the view at one position of the journal. Requests share it, so it never advances.
 type historicView struct {
+	group    string // the only one in the view, or AllGroups
 	sequence uint64
 	// time of the newest record in the view
 	time           time.Time
@@ -104,10 +102,10 @@ func (hv *historicView) reader(asOf time.Time) *Moment {
 	}
 }
 
-// At returns the view after a sequence, or after all records up to a time. A
-// position before the first record is an error, unless the journal is empty.
-func (h *Views) At(ctx context.Context, position replay.Position, now time.Time) (*Moment, error) {
-	hv, err := h.at(ctx, position, now)
+// At returns the view after a sequence, or after all records up to a time. Unless group
+// is [AllGroups], it may lack the others. A position before the first record is an error, unless the journal is empty.
+func (h *Views) At(ctx context.Context, group string, position replay.Position, now time.Time) (*Moment, error) {
+	hv, err := h.at(ctx, group, position, now)
 	if err == nil && hv.sequence == 0 {
 		err = h.beforeFirstRecordError(ctx)
 	}
@@ -121,17 +119,16 @@ func (h *Views) At(ctx context.Context, position replay.Position, now time.Time)
 }
 
 // at is At without the check for the first record.
-func (h *Views) at(
-	ctx context.Context, position replay.Position, now time.Time,
-) (*historicView, error) {
-	last, err := h.log.Last(ctx)
+func (h *Views) at(ctx context.Context, group string, position replay.Position, now time.Time) (*historicView, error) {
+	last, err := h.Log.Last(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if position.Sequence > last || position.Time.After(now) {
 		return nil, h.futurePositionError(ctx, position, last)
 	}
-	if hv := h.lookup(position, last); hv != nil {
+	fits := func(hv *historicView) bool { return hv.group == group && hv.isAt(position, last) }
+	if hv := cached(&h.cache, share, fits); hv != nil {
 		return hv, nil
 	}
 
@@ -140,15 +137,15 @@ func (h *Views) at(
 		return nil, err
 	}
 	defer release()
-	if hv := h.lookup(position, last); hv != nil {
+	if hv := cached(&h.cache, share, fits); hv != nil {
 		return hv, nil // another request has restored it in the meantime
 	}
 
-	hv, err := h.restore(ctx, position, last)
+	hv, err := h.restore(ctx, group, position, last)
 	if err != nil {
 		return nil, err
 	}
-	h.cache(hv)
+	h.cache.add(hv, sizeOf(hv.view))
 	return hv, nil
 }
 
@@ -158,7 +155,7 @@ func (h *Views) futurePositionError(ctx context.Context, position replay.Positio
 	if last == 0 {
 		return api.BadQuery("at", "is after the end: the journal is empty")
 	}
-	newest, err := h.log.Read(ctx, last, 1)
+	newest, err := h.Log.Read(ctx, last, 1)
 	if err != nil {
 		return err
 	}
@@ -177,184 +174,95 @@ func (h *Views) futurePositionError(ctx context.Context, position replay.Positio
 // beforeFirstRecordError returns the error for a time before the first record.
 // If the journal is empty, it returns nil.
 func (h *Views) beforeFirstRecordError(ctx context.Context) error {
-	first, err := h.log.Read(ctx, 1, 1)
+	first, err := h.Log.Read(ctx, 1, 1)
 	if err != nil || len(first) == 0 {
 		return err
 	}
 	return api.BadQuery("at", "is before the first record, of "+first[0].Time.Format(time.RFC3339Nano))
 }
 
-// lookup returns the cached view at a position and marks it as recently used.
-// It returns nil if there is none.
-func (h *Views) lookup(position replay.Position, last uint64) *historicView {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	i := slices.IndexFunc(h.cached, func(hv *historicView) bool { return hv.isAt(position, last) })
-	if i < 0 {
-		return nil
-	}
-	hv := h.cached[i]
-	h.cached = append(slices.Delete(h.cached, i, i+1), hv)
-	return hv
-}
-
-// cache adds hv, and evicts the least recently used views that exceed the
-// limits.
-func (h *Views) cache(hv *historicView) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.cached = append(h.cached, hv)
-
-	components := 0
-	for i, entry := range slices.Backward(h.cached) {
-		for g := range maps.Values(entry.view.Groups()) {
-			components += len(g.Components)
-		}
-		views := len(h.cached) - i
-		if views > maxCachedViews || (views > 1 && components > maxCachedComponents) {
-			h.cached = slices.Delete(h.cached, 0, i+1)
-			return
+// restore returns the view at a position. last is the newest record in the journal.
+func (h *Views) restore(ctx context.Context, group string, position replay.Position, last uint64) (*historicView, error) {
+	end := cmp.Or(position.Sequence, last)
+	fits := func(s archive.Snapshot) bool { return s.Sequence <= end && !position.After(s.Sequence, s.Time) }
+	hv := &historicView{group: group}
+	f, err := h.begin(ctx, group, fits)
+	if err == nil && f.group != AllGroups {
+		var isDone bool
+		if isDone, err = hv.foldGroup(ctx, f, position, end); !isDone && err == nil {
+			f, err = h.begin(ctx, AllGroups, fits)
 		}
 	}
-}
-
-// nearestSnapshot loads the newest snapshot that is neither after the position
-// nor after the sequence end. Snapshots only save time, so it falls back to an
-// empty view if none can be read.
-func (h *Views) nearestSnapshot(
-	ctx context.Context, position replay.Position, end uint64,
-) (*view.View, error) {
-	if h.archive == nil {
-		return view.New(), nil
+	if err == nil && f.group == AllGroups {
+		err = hv.foldAll(ctx, f, position, end)
 	}
-	v, err := h.archive.View(ctx, func(s archive.Snapshot) bool {
-		return s.Sequence <= end && !position.After(s.Sequence, s.Time)
-	})
-	if err != nil && ctx.Err() == nil {
-		h.logger.ErrorContext(ctx, "can't read a snapshot, replaying from the first record",
-			"error", err)
-		return view.New(), nil
-	}
-	return v, err
-}
-
-// errStopReading is returned by a callback of Log.Follow that has read enough.
-// Follow would otherwise wait for new records.
-var errStopReading = errors.New("stop reading")
-
-// restore returns the view at a position. The parameter last is the newest
-// record in the journal.
-func (h *Views) restore(
-	ctx context.Context, position replay.Position, last uint64,
-) (*historicView, error) {
-	end := last
-	if position.Sequence > 0 {
-		end = position.Sequence
-	}
-	v, err := h.nearestSnapshot(ctx, position, end)
 	if err != nil {
 		return nil, err
 	}
-
-	hv := &historicView{view: v}
-	apply := func(batch []journal.Record) error { return hv.apply(batch, position, end) }
-	if err := h.replay(ctx, v, end, apply); err != nil {
-		return nil, err
+	if group != AllGroups {
+		f.view.Narrow(group)
 	}
-	hv.sequence, hv.time = v.Sequence(), v.Time()
+	hv.view, hv.sequence, hv.time = f.view, f.view.Sequence(), f.view.Time()
 	return hv, nil
 }
 
-// replay passes the records after those in v to apply, unless v has reached end
-// already. apply must return errStopReading at end or before.
-func (h *Views) replay(
-	ctx context.Context, v *view.View, end uint64, apply func([]journal.Record) error,
-) error {
-	if v.Sequence() >= end {
+// foldAll applies the records up to end, or until one is later than the position.
+func (hv *historicView) foldAll(ctx context.Context, f *fold, position replay.Position, end uint64) error {
+	hv.nextRecordTime = time.Time{}
+	return f.each(ctx, end, func(r *journal.Record) error {
+		if position.After(r.Sequence, r.Time) {
+			hv.nextRecordTime = r.Time
+			return errStopReading
+		}
+		f.view.Apply(r)
 		return nil
-	}
-	if err := h.log.Follow(ctx, v.Sequence()+1, apply); !errors.Is(err, errStopReading) {
-		return fmt.Errorf("restore a historic view: %w", err)
-	}
-	return nil
+	})
 }
 
-// apply applies records to the view. It returns errStopReading after the
-// sequence end, or before the first record that is later than the requested
-// time.
-func (hv *historicView) apply(batch []journal.Record, position replay.Position, end uint64) error {
-	for i := range batch {
-		if position.Sequence == 0 && position.After(batch[i].Sequence, batch[i].Time) {
-			hv.nextRecordTime = batch[i].Time
-			return errStopReading
+// foldGroup is like foldAll, but has to search the journal for a time, which it can only while the times rise.
+// It also gives up at a position that the current view has not reached.
+func (hv *historicView) foldGroup(ctx context.Context, f *fold, position replay.Position, end uint64) (isDone bool, _ error) {
+	now := f.present()
+	if position.Sequence == 0 {
+		next, err := f.firstAfter(ctx, position)
+		if err != nil {
+			return false, ctx.Err() // the search may need lost records that a fold doesn't
 		}
-		if batch[i].Sequence <= end { // a restore may have skipped end
-			hv.view.Apply(&batch[i])
+		if next.Sequence != 0 {
+			end, hv.nextRecordTime = min(end, next.Previous()), next.Time
 		}
-		if batch[i].Sequence >= end {
-			return errStopReading
+		if end < f.sequence || now.hasClockGoneBack(f.sequence, max(end, next.Sequence)) {
+			return false, nil
 		}
 	}
-	return nil
+	if end > now.sequence {
+		return false, nil
+	}
+	err := f.advance(ctx, end)
+	return !position.After(f.view.Sequence(), f.view.Time()), err
 }
 
-// borrow returns the view after a sequence. The caller can apply more records
-// to it, because nobody else uses it. Afterwards the caller returns it with
-// giveBack.
-func (h *Views) borrow(ctx context.Context, sequence uint64) (*view.View, error) {
-	if sequence == 0 {
-		return view.New(), nil
-	}
+// maxReuseDistance is the number of records up to which it is faster to apply them than to load a snapshot.
+const maxReuseDistance = 10_000
+
+// borrow returns a fold that has reached a sequence, and that nobody else uses. If the caller
+// gives it back, a client that pages through the journal continues where its last page ended.
+func (h *Views) borrow(ctx context.Context, group string, sequence uint64) (*fold, error) {
 	release, err := h.replays.Await(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
 
-	position := replay.Position{Sequence: sequence}
-	v := h.takeReusable(sequence)
-	if v == nil {
-		if v, err = h.nearestSnapshot(ctx, position, sequence); err != nil {
+	f := cached(&h.cache, take, func(f *fold) bool {
+		return (f.group == group || f.group == AllGroups) && f.sequence <= sequence && sequence-f.sequence < maxReuseDistance
+	})
+	if f == nil {
+		if f, err = h.begin(ctx, group, upTo(sequence)); err != nil {
 			return nil, err
 		}
 	}
-
-	hv := &historicView{view: v}
-	return v, h.replay(ctx, v, sequence, func(batch []journal.Record) error {
-		return hv.apply(batch, position, sequence)
-	})
+	return f, f.advance(ctx, sequence)
 }
 
-const (
-	maxReusableViews = 2 // one for each client that reads several pages
-	// maxReuseDistance is the number of records up to which it is faster to
-	// apply them than to load a snapshot.
-	maxReuseDistance = 10_000
-)
-
-// takeReusable returns a view that is not in use, and is at a sequence or a
-// little before it. If there is none, it returns nil.
-func (h *Views) takeReusable(sequence uint64) *view.View {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	i := slices.IndexFunc(h.reusableViews, func(v *view.View) bool {
-		return v.Sequence() <= sequence && sequence-v.Sequence() < maxReuseDistance
-	})
-	if i < 0 {
-		return nil
-	}
-	v := h.reusableViews[i]
-	h.reusableViews = slices.Delete(h.reusableViews, i, i+1)
-	return v
-}
-
-// giveBack stores a borrowed view for the next request. It must have all
-// records up to its sequence.
-func (h *Views) giveBack(v *view.View) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.reusableViews = append(h.reusableViews, v)
-	if len(h.reusableViews) > maxReusableViews {
-		h.reusableViews = slices.Delete(h.reusableViews, 0, 1)
-	}
-}
+func (h *Views) giveBack(f *fold) { h.cache.add(f, sizeOf(f.view)) }

@@ -39,13 +39,49 @@ func (s *Service) Place(position replay.Position) replay.Position {
 	return position
 }
 
-// ViewAt returns the view at a time or a sequence in the past.
-func (s *Service) ViewAt(ctx context.Context, position replay.Position) (*history.Moment, error) {
-	reader, err := s.historicViews.At(ctx, s.Place(position), time.Now())
+func (s *Service) newViews() *history.Views {
+	sources := history.Sources{Log: s.paced, Reader: s.paced, Archive: s.opts.Archive, Logger: s.log, Present: s.opts.Projector.Read}
+	if log, ok := s.opts.Log.(replicatedLog); ok {
+		sources.LastOn = log.LastOn
+	}
+	return history.NewViews(sources)
+}
+
+// replicatedLog can ask the leader of its replicas for the newest record of a subject.
+type replicatedLog interface {
+	LastOn(ctx context.Context, subject string) (uint64, error)
+}
+
+// Past returns the views of the past, which check no rights.
+func (s *Service) Past() *history.Views { return s.historicViews }
+
+// ViewAt returns the view at a time or a sequence in the past. If a group is named, it may lack the
+// others. If that group is unknown, it has the one with a similar name, for the error to suggest.
+func (s *Service) ViewAt(ctx context.Context, group string, position replay.Position) (*history.Moment, error) {
+	reader, err := s.historicViews.At(ctx, group, s.Place(position), time.Now())
+	if err == nil && group != allGroups {
+		if similar := s.similarGroup(ctx, reader, group); similar != "" {
+			reader, err = s.historicViews.At(ctx, similar, s.Place(position), time.Now())
+		}
+	}
 	if err != nil || position.Time.IsZero() {
 		return reader, err
 	}
 	return s.withHindsight(reader), nil
+}
+
+// similarGroup returns a present group whose name is like that of one which a past view lacks, or "".
+func (s *Service) similarGroup(ctx context.Context, past *history.Moment, group string) (similar string) {
+	part, isKnown := PartOf(ctx), false
+	past.Read(func(v *view.View, _ time.Time, _ view.Liveness) {
+		isKnown = v.Group(group) != nil && part.Overlaps(group, allComponents)
+	})
+	if !isKnown {
+		s.opts.Projector.Read(func(v *view.View) {
+			similar = similarName(group, slices.DeleteFunc(slices.Clone(part.Groups(v)), func(name string) bool { return name == group }))
+		})
+	}
+	return similar
 }
 
 // Timelines returns the indexes of the terms.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -36,18 +35,7 @@ func (f RecordFilter) subjects() []string {
 // matches reports whether the filter selects a record. It compares the subject,
 // so it works for invalid events too.
 func (f RecordFilter) matches(r *journal.Record) bool {
-	if f == (RecordFilter{}) {
-		return true
-	}
-
-	want := strings.Split(records.Subject(f.Group, f.Component, f.Kind), ".")
-	got := strings.Split(r.Subject, ".")
-	for i := range want {
-		if i >= len(got) || (want[i] != "*" && want[i] != got[i]) {
-			return false
-		}
-	}
-	return len(want) == len(got)
+	return f == (RecordFilter{}) || records.Matches(records.Subject(f.Group, f.Component, f.Kind), r.Subject)
 }
 
 // maxSkippedRecords is the number of others' records after which a page ends, so
@@ -169,13 +157,48 @@ func (s *Service) ReadRecordsBySequence(ctx context.Context, sequences []uint64)
 // It is for answers about terms, so it also corrects the times from a wrong clock.
 func (s *Service) ReadKeptRecords(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
 	found, err := s.readRecords(ctx, sequences, true)
+	s.correctTimes(found)
+	return found, err
+}
+
+// Limits of [Service.ReadAhead].
+const (
+	minTermsAhead      = 4
+	maxSpreadPerTerm   = 10_000 // records of the journal
+	maxRecordsPerTerm  = 20     // records of the component
+	maxBytesAhead      = 8 << 20
+	termsPerPacedRange = 256
+)
+
+// ReadAhead reads a component's records in the range of some of its terms, if that is faster than
+// to read those of each term singly. The result may lack any of them. It is dated as by [Service.ReadKeptRecords].
+func (s *Service) ReadAhead(ctx context.Context, group, component string, from, to, terms uint64) map[uint64]journal.Record {
+	found, size := map[uint64]journal.Record{}, 0
+	isCharged := s.paced.newPace(ctx).bytesPerSecond != 0 && terms < termsPerPacedRange // see leastReadBytes
+	if terms < minTermsAhead || to-from > terms*maxSpreadPerTerm || isCharged {
+		return found
+	}
+	release, err := s.recordPages.Await(ctx)
+	if err != nil {
+		return found
+	}
+	defer release()
+	q := records.Query{From: from, Subjects: []string{records.Subject(group, component, "")}}
+	_ = s.paced.Each(ctx, q, func(r *journal.Record) bool { // the single reads will tell
+		found[r.Sequence], size = *r, size+len(r.Raw)
+		return r.Sequence < to && size < maxBytesAhead && uint64(len(found)) < terms*maxRecordsPerTerm
+	})
+	s.correctTimes(found)
+	return found
+}
+
+func (s *Service) correctTimes(found map[uint64]journal.Record) {
 	s.opts.Projector.Read(func(v *view.View) {
 		for sequence, r := range found {
 			r.Time = v.DateOf(sequence, r.Time)
 			found[sequence] = r
 		}
 	})
-	return found, err
 }
 
 func (s *Service) readRecords(ctx context.Context, sequences []uint64, skipLost bool) (map[uint64]journal.Record, error) {

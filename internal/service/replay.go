@@ -21,14 +21,6 @@ import (
 // can't fold them itself, and the service folds the whole group for it.
 func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error {
 	o.From, o.To = s.Place(o.From), s.Place(o.To)
-	query := records.Query{Subjects: []string{records.Subject(o.Group, allComponents, ""), records.Takeovers()}}
-	if o.Group == "" || o.Group == "_" {
-		var err error
-		if query.Subjects, err = s.subjectsToRead(ctx, RecordFilter{Group: o.Group}); err != nil {
-			return err
-		}
-	}
-
 	part, requestedAt := PartOf(ctx), time.Now()
 	var current *journal.Record // nil at the end
 	o.Emit = func(e *replay.Entry) error {
@@ -42,21 +34,25 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 		return addJSON(out, "", e.Sequence, e)
 	}
 
-	timeline, hasRecords, flushedAt := replay.NewTimeline(o), false, requestedAt
-	var foldErr error
-	err := s.paced.Each(ctx, query, func(r *journal.Record) bool {
-		if current = r; s.MayReadRecord(part, r) || (r.Err == nil && part.Overlaps(r.Event.Group, allComponents)) {
-			foldErr = timeline.Add(r)
-			hasRecords = hasRecords || foldErr == nil
+	source, err := s.openReplay(ctx, o)
+	if err != nil {
+		return err
+	}
+	timeline, hasRecords, flushedAt := source.timeline, source.hasSkipped, requestedAt
+	err = source.each(ctx, func(r *journal.Record) (err error) {
+		isSkipped := o.Group != "" && r.Event.Group != o.Group // the timeline takes only its time
+		if current = r; isSkipped || s.MayReadRecord(part, r) || (r.Err == nil && part.Overlaps(r.Event.Group, allComponents)) {
+			err = timeline.Add(r)
+			hasRecords = hasRecords || err == nil
 		}
-		if foldErr == nil && time.Since(flushedAt) > api.KeepAliveInterval {
-			foldErr, flushedAt = s.keepAlive(out), time.Now()
+		if err == nil && time.Since(flushedAt) > api.KeepAliveInterval {
+			err, flushedAt = s.keepAlive(out), time.Now()
 		}
-		return foldErr == nil
+		return err
 	})
-	hasEnded := errors.Is(foldErr, replay.ErrRangeEnded)
-	if err != nil || (foldErr != nil && !hasEnded) {
-		return errors.Join(err, foldErr)
+	hasEnded := errors.Is(err, replay.ErrRangeEnded)
+	if err != nil && !hasEnded {
+		return err
 	}
 
 	current = nil
@@ -64,6 +60,7 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 	if err != nil {
 		return err
 	}
+	source.count(summary)
 	summary.Components = slices.DeleteFunc(summary.Components, func(t replay.Totals) bool {
 		return t.Component != "" && !part.Has(t.Group, t.Component)
 	})
@@ -71,4 +68,33 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 		summary = nil
 	}
 	return cmp.Or(addJSON(out, "summary", timeline.View().Sequence(), summary), out.Flush())
+}
+
+// replaySource is a timeline and the records that it needs.
+type replaySource struct {
+	timeline   *replay.Timeline
+	hasSkipped bool // it begins at a snapshot
+	each       func(context.Context, func(*journal.Record) error) error
+	count      func(*replay.Summary)
+}
+
+func (s *Service) openReplay(ctx context.Context, o replay.Options) (*replaySource, error) {
+	if o.Group != "_" && (o.Group != "" || PartOf(ctx) == nil) {
+		r, err := s.historicViews.Range(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		return &replaySource{r.Timeline, r.HasSkippedRecords(), r.Each, r.Count}, nil
+	}
+
+	// A snapshot has all groups or one, so the sender's own are read from their beginning.
+	subjects, err := s.subjectsToRead(ctx, RecordFilter{Group: o.Group})
+	each := func(ctx context.Context, add func(*journal.Record) error) (addErr error) {
+		err := s.paced.Each(ctx, records.Query{Subjects: subjects}, func(r *journal.Record) bool {
+			addErr = add(r)
+			return addErr == nil
+		})
+		return cmp.Or(err, addErr)
+	}
+	return &replaySource{timeline: replay.NewTimeline(o), each: each, count: func(*replay.Summary) {}}, err
 }

@@ -127,8 +127,8 @@ func New(ctx context.Context, opts Options) *Service {
 		recordReads: quota.New("reads of single records", maxReaders, readersPerIdentity),
 	}
 	s.paced = &pacedJournal{Log: opts.Log, reader: opts.Reader, service: s}
-	s.historicViews = history.NewViews(s.paced, opts.Archive, opts.Logger)
-	s.verdicts = &history.Verdicts{Views: s.historicViews, Reader: s.paced, Projector: opts.Projector}
+	s.historicViews = s.newViews()
+	s.verdicts = &history.Verdicts{Views: s.historicViews, Projector: opts.Projector}
 	s.timelines = history.NewTimelines(opts.Projector, s.historicViews, opts.Log)
 	s.sizeSampler = newSizeSampler(opts.Size, s.viewAge)
 

@@ -141,6 +141,18 @@ func (t *Track) Resume(v *view.View, g *view.Group, c *view.Component) {
 	}
 }
 
+// LacksPast reports whether a track that has just resumed would know more if it had followed the records.
+func (t *Track) LacksPast(c *view.Component) bool {
+	o := &t.open
+	if t.gap != nil || o.Term == nil {
+		return t.gap != nil
+	}
+	return !o.Confirmed || o.stopBy != 0 || c.HasEnded() || c.CauseRecord(o.Epoch) != 0
+}
+
+// MoveTo lets the track follow its component in another view of the same records.
+func (t *Track) MoveTo(c *view.Component) { t.open.Term = c.Term }
+
 // Update follows a step for one of its [Step.Components]. It compares states rather than
 // interpreting the record, so that the rules for terms exist only in the view.
 func (t *Track) Update(s *Step, c *view.Component) (change Change) {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,6 +44,13 @@ func Subject(group, component, kind string) string {
 		}
 	}
 	return strings.Join(tokens, ".")
+}
+
+// Matches reports whether a filter from [Subject] selects a subject.
+func Matches(filter, subject string) bool {
+	return slices.EqualFunc(strings.Split(filter, "."), strings.Split(subject, "."), func(want, got string) bool {
+		return want == "*" || want == got
+	})
 }
 
 // Takeovers returns the subject of the takeovers, which concern every group.

@@ -56,6 +56,13 @@ func (x *Index) StopGrowing() {
 	x.isFull = true
 }
 
+// StopFollowing lets go of the view of [New]. The index can then only grow backward.
+func (x *Index) StopFollowing() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.view = nil
+}
+
 // Prepend extends x backward with the entries of older, which must end where x
 // starts and must not be used afterwards. If x has dropped entries while older
 // was being built, the two no longer meet, and Prepend does nothing.

@@ -1,0 +1,137 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
+)
+
+// maxCatchUps is the number of groups from which it is faster to replay the whole journal than each of them.
+const maxCatchUps = 200
+
+// Range is a replay that is ready to run.
+type Range struct {
+	Timeline *replay.Timeline
+
+	fold    *fold
+	options replay.Options
+	now     present
+}
+
+// Range begins a replay at the last snapshot before its range. It gives the entries of one from the first record.
+func (h *Views) Range(ctx context.Context, o replay.Options) (*Range, error) {
+	r, err := h.rangeFrom(ctx, o, func(s archive.Snapshot) bool {
+		return o.From.Before(s.Sequence, s.Time) && !o.To.After(s.Sequence, s.Time)
+	})
+	if err != nil {
+		return nil, err
+	}
+	unexplained := r.Timeline.Unexplained()
+	if len(unexplained) > maxCatchUps {
+		return h.rangeFrom(ctx, o, upTo(0))
+	}
+	for group, components := range unexplained {
+		if err := r.catchUp(ctx, group, components); err != nil {
+			return nil, err
+		}
+	}
+	return r, nil
+}
+
+func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(archive.Snapshot) bool) (r *Range, err error) {
+	r = &Range{options: o, now: h.present()}
+	isKnown := func(s archive.Snapshot) bool { return s.Sequence <= r.now.sequence && fits(s) }
+
+	// Before the known ties, a replay of one group is wrong only by the seconds for which the clock may have stood still.
+	earliest := r.now.Since
+	if earliest < journal.MinRestored && !slices.ContainsFunc(r.now.steps, func(s view.ClockStep) bool { return s.Sequence <= earliest }) {
+		earliest = 0
+	}
+	if r.fold, err = h.beginGroup(ctx, o.Group, earliest, isKnown); r.fold == nil && err == nil {
+		r.fold, err = h.begin(ctx, AllGroups, isKnown)
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Start = r.fold.view
+	r.Timeline = replay.NewTimeline(o)
+	return r, nil
+}
+
+// catchUp tells the timeline how some components of a group have come to be as in its snapshot.
+// It replays that group from before their last terms.
+func (r *Range) catchUp(ctx context.Context, group string, components []string) error {
+	start := r.fold.sequence
+	before := start
+	for _, name := range components {
+		before = min(before, r.fold.view.Component(group, name).Epoch)
+	}
+	o := replay.Options{Group: group, From: replay.Position{Sequence: start + 1}}
+	earlier, err := r.fold.rangeFrom(ctx, o, func(s archive.Snapshot) bool { return s.Sequence < before })
+	if err != nil {
+		return err
+	}
+	open := slices.DeleteFunc(earlier.Timeline.Unexplained()[group], func(name string) bool { return !slices.Contains(components, name) })
+	if len(open) > 0 {
+		err = earlier.catchUp(ctx, group, open)
+	}
+	if err == nil {
+		err = earlier.fold.each(ctx, start, earlier.Timeline.Add)
+	}
+	if errors.Is(err, journal.ErrArchive) && ctx.Err() == nil {
+		return nil // the entries then say that the state was so when the replay began
+	}
+	if err == nil {
+		r.Timeline.Explain(earlier.Timeline, group, components)
+	}
+	return err
+}
+
+// HasSkippedRecords reports whether the replay has begun at a snapshot. Call it before Each.
+func (r *Range) HasSkippedRecords() bool { return r.fold.sequence > 0 }
+
+// Each passes the records that the timeline needs to add, up to the current view.
+func (r *Range) Each(ctx context.Context, add func(*journal.Record) error) error {
+	if r.fold.group == AllGroups {
+		return r.fold.each(ctx, r.now.sequence, add)
+	}
+
+	// The summary tells of the first and the last record of the range, and the search beyond it counts from the next.
+	from, to := r.options.From, r.options.To
+	first, next := max(from.Sequence, 1), to.Sequence+1
+	if !from.Time.IsZero() {
+		found, err := r.fold.firstFrom(ctx, from)
+		if first = found.Sequence; err != nil {
+			return err
+		}
+	}
+	if !to.Time.IsZero() {
+		found, err := r.fold.firstAfter(ctx, to)
+		if next = found.Sequence; err != nil {
+			return err
+		}
+	}
+	marks := []uint64{r.now.existing(first)}
+	if next > 1 {
+		marks = append(marks, r.now.existing(next-1), r.now.existing(next))
+	}
+	return r.fold.each(ctx, r.now.sequence, add, marks...)
+}
+
+// Count corrects the number of records in a summary, since the timeline may not have had those of other groups.
+func (r *Range) Count(s *replay.Summary) {
+	if r.fold.group == AllGroups || s.Records == 0 {
+		return
+	}
+	s.Records = s.Last - s.First + 1
+	for _, tie := range r.now.TiesAfter(s.First) {
+		if tie.Sequence <= s.Last {
+			s.Records -= tie.Sequence - tie.Previous - 1
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package history
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// Term is what a view knows of a term.
+type Term struct {
+	*tracker.Outline
+
+	Disputes []api.Dispute
+	// MayBeUnfollowed is set if nobody has led for leaderlessAfter after it.
+	MayBeUnfollowed bool
+}
+
+// Terms are some terms of a component that follow each other.
+type Terms struct {
+	Group, Component string
+	List             []Term // the newest first; it may be shared
+	HasOlder         bool   // there may be more
+
+	known uint64 // no record after this one was used, unless it is 0
+}
+
+const (
+	// termsOfHindsight is the number of later terms after which all is known of one that was reported late.
+	termsOfHindsight = 16
+	// sessionsPerLook is the number of changes of its sessions in which a component can't forget a term that is new.
+	sessionsPerLook = 100
+	bytesPerTerm    = 500
+)
+
+// RememberedTerms returns the recent terms, which the view of a moment has.
+func RememberedTerms(m *Moment, group, component string) *Terms {
+	t := &Terms{Group: group, Component: component, known: m.NewestRecord}
+	m.Read(t.look)
+	return t
+}
+
+// TermsBefore returns the terms before that with an epoch, or the newest of all if that is 0.
+//
+// A view remembers only the recent ones. For older ones the group is folded from the last
+// snapshot before them, and the result is kept, so that all pages of a long history take one pass.
+func (h *Views) TermsBefore(ctx context.Context, m *Moment, group, component string, epoch uint64) (Terms, error) {
+	all := RememberedTerms(m, group, component)
+	if terms := all.before(epoch); len(terms.List) > 0 || !terms.HasOlder || epoch <= 1 {
+		return terms, nil
+	}
+
+	found := cached(&h.cache, share, func(t *Terms) bool {
+		return t.Group == group && t.Component == component && t.known == all.known &&
+			t.index(epoch) >= 0 && t.index(epoch) < len(t.List)-1
+	})
+	if found != nil {
+		return found.before(epoch), nil
+	}
+	all = &Terms{Group: group, Component: component, known: m.NewestRecord}
+	if err := h.collect(ctx, all, epoch); err != nil {
+		return Terms{}, err
+	}
+	all.List = all.List[max(all.index(epoch), 0):] // later ones lack hindsight
+	h.cache.add(all, len(all.List)*bytesPerTerm)
+	return all.before(epoch), nil
+}
+
+// collect adds the terms from the last snapshot before an epoch until shortly after it.
+func (h *Views) collect(ctx context.Context, t *Terms, epoch uint64) error {
+	release, err := h.replays.Await(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	f, err := h.begin(ctx, t.Group, upTo(epoch))
+	if err != nil {
+		return err
+	}
+	end := h.present().sequence
+	if t.known != 0 {
+		end = min(end, t.known)
+	}
+
+	look := func() { t.look(f.view, f.view.Time(), view.Liveness{}) }
+	look()
+	followed, newestSession, changes, later := f.view.Component(t.Group, t.Component), "", 0, 0
+	err = f.each(ctx, end, func(r *journal.Record) error {
+		f.view.Apply(r)
+		c := f.view.Component(t.Group, t.Component)
+		if c != followed { // what was forgotten is not listed
+			followed, t.List, t.HasOlder = c, nil, false
+		}
+		if c == nil || len(c.Sessions) == 0 || c.Sessions[len(c.Sessions)-1].ID == newestSession {
+			return nil
+		}
+		if newestSession, changes = c.Sessions[len(c.Sessions)-1].ID, changes+1; changes%sessionsPerLook == 0 {
+			look()
+		}
+		if r.Sequence > epoch {
+			later++
+		}
+		if later > termsOfHindsight {
+			return errStopReading
+		}
+		return nil
+	})
+	look()
+	return err
+}
+
+// look adds the terms that a view remembers, in place of what an earlier view has said of them.
+func (t *Terms) look(v *view.View, now time.Time, live view.Liveness) {
+	g, c := v.Group(t.Group), v.Component(t.Group, t.Component)
+	if c == nil {
+		return
+	}
+	var newer []Term
+	reader, disputes := tracker.Reader{Group: g, Component: c, Present: tracker.PresentOf(g, c, live, now)}, disputesByEpoch(c)
+	next := v.Time() // the start of the work after a term
+	for s := range c.AllTerms {
+		outline, p := reader.Outline(s), s.Period()
+		isGapLong := !p.Until.IsZero() && !c.IsJob() && next.Sub(p.Until) >= time.Duration(g.Policy.LeaderlessAfter)
+		newer = append(newer, Term{Outline: outline, Disputes: disputes[outline.Epoch], MayBeUnfollowed: isGapLong})
+		if s.Confirmed != 0 {
+			next = p.Since
+		}
+	}
+
+	if len(t.List) == 0 {
+		_, t.HasOlder = c.TermHistory()
+	} else if len(newer) > 0 {
+		t.List = t.before(newer[len(newer)-1].Epoch).List
+	}
+	t.List = append(newer, t.List...)
+}
+
+func (t *Terms) index(epoch uint64) int {
+	return slices.IndexFunc(t.List, func(term Term) bool { return term.Epoch == epoch })
+}
+
+func (t *Terms) before(epoch uint64) Terms {
+	rest := *t
+	if i := t.index(epoch); i >= 0 {
+		rest.List = t.List[i+1:] // late terms are not in the order of their epochs
+		return rest
+	}
+	for epoch > 0 && len(rest.List) > 0 && rest.List[0].Epoch >= epoch {
+		rest.List = rest.List[1:]
+	}
+	return rest
+}
+
+func disputesByEpoch(c *view.Component) map[uint64][]api.Dispute {
+	all := map[uint64][]api.Dispute{}
+	if c.Handover != nil {
+		for _, d := range c.Handover.Disputes {
+			all[d.Epoch] = append(all[d.Epoch], api.Dispute{Holders: d.Holders, Since: d.Since, Until: d.Until})
+		}
+	}
+	return all
+}

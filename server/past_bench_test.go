@@ -1,0 +1,109 @@
+package server_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
+)
+
+// termsOf returns the events of n terms, which go round some groups.
+func termsOf(prefix string, groups, first, n int) (all []journal.Event) {
+	for i := first; i < first+n; i++ {
+		session := fmt.Sprint(prefix, i)
+		for _, data := range []journal.Data{
+			&journal.Grant{Candidate: "a", Session: session},
+			&journal.Confirm{Candidate: "a", Session: session, Attempt: 1, Address: "http://a"},
+			&journal.Revoke{Session: session, Reason: "lost"},
+		} {
+			all = append(all, journal.Event{
+				ID: session + data.Kind(), Source: "candidate/a", Group: fmt.Sprint(prefix, i%groups), Component: "db", Time: time.Now(), Data: data,
+			})
+		}
+	}
+	return all
+}
+
+// startAfter starts an instance from a snapshot. Its journal has twelve terms of the group quiet0, among many of others.
+func startAfter(b *testing.B, groups, terms int) *harness {
+	b.Helper()
+	return start(b, options{full: true, maxStore: 2 << 30, initialView: func(h *harness) *view.View {
+		v := view.New()
+		v.KeepVerdicts()
+		for first, step := 0, terms/120; first < terms; first += step {
+			events := termsOf("g", groups, first, step)
+			if first%(10*step) == 0 {
+				events = append(events, termsOf("quiet", 1, first, 1)...)
+			}
+			acks, err := h.log.Append(b.Context(), events...)
+			require.NoError(b, err)
+			if (first+step)%(terms/3) == 0 {
+				h.goOn(v, acks[len(acks)-1].Sequence)
+				_, err = h.archive.Save(b.Context(), v)
+				require.NoError(b, err)
+			}
+		}
+		v, err := h.archive.View(b.Context(), func(archive.Snapshot) bool { return true })
+		require.NoError(b, err)
+		return v
+	}})
+}
+
+// spend returns the processor time of a request, including the embedded server's.
+func (h *harness) spend(b *testing.B, path string) (time.Duration, []byte) {
+	b.Helper()
+	answer, before := httptest.NewRecorder(), testenv.ProcessorTime(b)
+	h.handler.ServeHTTP(answer, httptest.NewRequestWithContext(b.Context(), http.MethodGet, path, nil))
+	require.Equal(b, http.StatusOK, answer.Code, answer.Body.String())
+	return testenv.ProcessorTime(b) - before, answer.Body.Bytes()
+}
+
+// BenchmarkOneGroup compares the first question of each kind about a quiet group with the list of
+// that group's records, in two journals of which one is ten times larger. Run it with -benchtime 1x.
+func BenchmarkOneGroup(b *testing.B) {
+	for _, groups := range []int{100, 1000} {
+		h := startAfter(b, groups, 36*groups)
+		at := fmt.Sprint("seq:", 60*groups)
+		h.spend(b, "/v1/events?group=quiet0")
+		list, _ := h.spend(b, "/v1/events?group=quiet0")
+		for _, ask := range [][2]string{
+			{"why", "/v1/groups/quiet0/components/db/why?at=" + at}, {"replay", "/v1/replay?group=quiet0&from=" + at},
+			{"report", "/v1/report?group=quiet0"}, {"verdicts", "/v1/events?limit=40&from=" + at},
+		} {
+			b.Run(fmt.Sprintf("%s/groups=%d", ask[0], groups), func(b *testing.B) {
+				var spent time.Duration
+				for b.Loop() {
+					took, _ := h.spend(b, ask[1])
+					spent = max(spent, took)
+				}
+				b.ReportMetric(float64(spent)/float64(list), "x-list")
+			})
+		}
+	}
+}
+
+// BenchmarkLongHistory compares all pages of a history of 36,000 terms with one replay of them. Run it with -benchtime 1x.
+func BenchmarkLongHistory(b *testing.B) {
+	h := startAfter(b, 1, 36_000)
+	for b.Loop() {
+		replay, _ := h.spend(b, "/v1/replay?group=g0&only=term,ended")
+		var spent time.Duration
+		for cursor, isFirst := "", true; isFirst || cursor != ""; isFirst = false {
+			took, body := h.spend(b, "/v1/groups/g0/components/db/history?limit=1000&cursor="+cursor)
+			var page api.History
+			require.NoError(b, json.Unmarshal(body, &page))
+			spent, cursor = spent+took, page.Next
+		}
+		b.ReportMetric(float64(spent)/float64(replay), "x-replay")
+	}
+}
