@@ -39,6 +39,8 @@ import (
 // Options select the other policy.
 type Options struct {
 	// Group is the group that gets the other policy. If empty, all do.
+	// Otherwise only that group is simulated and counted. The source may then
+	// leave out the other records, except the takeovers and the journal's last one.
 	Group string
 
 	// Policy returns the other policy for a policy of the journal.
@@ -150,23 +152,37 @@ func Run(ctx context.Context, source replay.Source, o Options) (Report, error) {
 		}
 	}
 
+	var last journal.Record
+	otherGroups := map[string]bool{}
 	err := source.Each(ctx, 1, func(batch []journal.Record) error {
 		for i := range batch {
-			if err := c.addRecord(&batch[i]); err != nil {
+			r := &batch[i]
+			if last = view.Tick(r.Sequence, r.Time); !isAbout(r, o.Group) {
+				otherGroups[r.Event.Group] = true
+			} else if err := c.addRecord(r); err != nil {
 				return err
 			}
 		}
 		return ctx.Err()
 	})
+	if err == nil && last.Sequence > recorded.Sequence() {
+		err = c.addStep(&last) // the group's timeouts run until the journal ends
+	}
 	if err != nil {
 		return Report{}, fmt.Errorf("play the journal: %w", err)
 	}
 	if o.Group != "" && c.recordedView.Group(o.Group) == nil && c.baseline.view.Group(o.Group) == nil {
 		return Report{}, fmt.Errorf("%w: %q%s", ErrUnknownGroup, o.Group,
-			nearest.Hint(o.Group, slices.Sorted(maps.Keys(c.recordedView.Groups()))))
+			nearest.Hint(o.Group, slices.Sorted(maps.Keys(otherGroups))))
 	}
 
 	return c.report(), nil
+}
+
+// isAbout reports whether a record concerns a group, as a takeover does all. The empty name stands for any.
+func isAbout(r *journal.Record, group string) bool {
+	_, isTakeover := r.Event.Data.(*journal.Takeover)
+	return group == "" || (r.Err == nil && (isTakeover || r.Event.Group == group))
 }
 
 // comparison feeds each record to two simulations in lockstep. Decisions that

@@ -3,7 +3,9 @@ package audit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"slices"
 	"strconv"
@@ -21,9 +23,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// ownPart reads the records that the user may read. It is the export of a file or
-// a server. If the server refuses that, it is the list of events, which the server
-// filters, and which has no hashes to check.
+// ownPart reads the records that the user may read. It is the export of a file or a server. For one group
+// of a server, or if the server refuses an export, it is the list of events, which has no hashes to check.
 type ownPart struct {
 	*export.Reader
 	source *cli.Source
@@ -37,13 +38,53 @@ func newOwnPart(s *cli.Source, group string) *ownPart {
 // Each implements [replay.Source].
 func (p *ownPart) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	fn = view.UntilNewerRules(fn)
+	if end := p.endIfGroupIsListed(ctx); end > 0 {
+		return p.listGroup(ctx, from, end, fn)
+	}
 	return p.listIfRefused(ctx, p.Reader.Each(ctx, from, fn), from, fn)
 }
 
-// EachFast is like [export.Reader.EachFast].
-func (p *ownPart) EachFast(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
-	fn = view.UntilNewerRules(fn)
-	return p.listIfRefused(ctx, p.Reader.EachFast(ctx, from, fn), from, fn)
+// endIfGroupIsListed returns the journal's newest sequence if the server can list the whole group, and otherwise 0.
+func (p *ownPart) endIfGroupIsListed(ctx context.Context) uint64 {
+	var groups api.Groups
+	isWhole := map[string]bool{}
+	if p.group == "" || p.source.File != "" || p.learnRight(ctx, p.group, isWhole) != nil || !isWhole[p.group] ||
+		p.source.Get(ctx, "/v1/groups?limit=1&group="+url.QueryEscape(p.group), &groups) != nil {
+		return 0 // the export tells why
+	}
+	return groups.Sequence
+}
+
+// listGroup passes the records of the group, the takeovers, and the record at end if the user may read it.
+func (p *ownPart) listGroup(ctx context.Context, from, end uint64, fn func([]journal.Record) error) error {
+	var others []journal.Record
+	collect := func(page []journal.Record) error {
+		others = append(others, page...)
+		return nil
+	}
+	to := "seq:" + strconv.FormatUint(end, 10)
+	err := cmp.Or(p.list(ctx, url.Values{"kind": {"takeover"}, "to": {to}}, from, collect), p.list(ctx, url.Values{"to": {to}}, end, collect))
+	if err != nil {
+		return err
+	}
+
+	pass := func(page []journal.Record, until uint64) error {
+		for ; len(others) > 0 && others[0].Sequence <= until; others = others[1:] {
+			page = append(page, others[0])
+		}
+		slices.SortFunc(page, func(a, b journal.Record) int { return cmp.Compare(a.Sequence, b.Sequence) })
+		if page = slices.CompactFunc(page, func(a, b journal.Record) bool { return a.Sequence == b.Sequence }); len(page) == 0 {
+			return nil
+		}
+		return fn(page)
+	}
+	err = p.list(ctx, url.Values{"group": {p.group}, "to": {to}}, from, func(page []journal.Record) error {
+		return pass(page, page[len(page)-1].Sequence)
+	})
+	if err != nil {
+		return err
+	}
+	return pass(nil, end)
 }
 
 func (p *ownPart) listIfRefused(ctx context.Context, exportErr error, from uint64, fn func([]journal.Record) error) error {
@@ -63,14 +104,33 @@ func (p *ownPart) listIfRefused(ctx context.Context, exportErr error, from uint6
 		}
 	}
 
-	query := url.Values{"limit": {"1000"}, "from": {"seq:" + strconv.FormatUint(max(from, 1), 10)}}
+	return p.list(ctx, url.Values{}, from, func(page []journal.Record) error {
+		records, err := p.recordsOfWholeGroups(ctx, page, isWhole)
+		if err != nil || len(records) == 0 {
+			return err
+		}
+		return fn(records)
+	})
+}
+
+// list passes the pages of the events that a query selects, unless they are empty.
+func (p *ownPart) list(ctx context.Context, query url.Values, from uint64, fn func([]journal.Record) error) (err error) {
+	query.Set("limit", "1000")
+	query.Set("from", "seq:"+strconv.FormatUint(max(from, 1), 10))
 	for {
 		var page api.Records
 		if err := p.source.Get(ctx, "/v1/events?"+query.Encode(), &page); err != nil {
 			return err
 		}
-		records, err := p.recordsOfWholeGroups(ctx, page.Records, isWhole)
-		if err == nil && len(records) > 0 {
+		records := make([]journal.Record, len(page.Records))
+		for i, r := range page.Records {
+			raw := []byte(r.Event)
+			if len(raw) == 0 {
+				raw = []byte(r.RawText)
+			}
+			records[i] = journal.NewRecord(r.Sequence, r.Time, r.Subject, raw)
+		}
+		if len(records) > 0 {
 			err = fn(records)
 		}
 		if err != nil || page.Next == "" {
@@ -80,21 +140,17 @@ func (p *ownPart) listIfRefused(ctx context.Context, exportErr error, from uint6
 	}
 }
 
-func (p *ownPart) recordsOfWholeGroups(ctx context.Context, page []api.Record, isWhole map[string]bool) ([]journal.Record, error) {
+func (p *ownPart) recordsOfWholeGroups(ctx context.Context, page []journal.Record, isWhole map[string]bool) ([]journal.Record, error) {
 	var records []journal.Record
 	for i := range page {
-		raw := []byte(page[i].Event)
-		if len(raw) == 0 {
-			raw = []byte(page[i].RawText)
-		}
-		r := journal.NewRecord(page[i].Sequence, page[i].Time, page[i].Subject, raw)
+		r := &page[i]
 		if r.Err == nil && p.group == "" {
 			if err := p.learnRight(ctx, r.Event.Group, isWhole); err != nil {
 				return nil, err
 			}
 		}
 		if r.Err != nil || p.group != "" || isWhole[r.Event.Group] {
-			records = append(records, r)
+			records = append(records, *r)
 		}
 	}
 	return records, nil
@@ -116,8 +172,12 @@ func (p *ownPart) learnRight(ctx context.Context, group string, isWhole map[stri
 	return nil
 }
 
-// askServer lets the server replay the user's part of the journal.
-func (p *replayCommand) askServer(ctx context.Context, o *replay.Options) (summary *replay.Summary, err error) {
+// errNotServed reports that the server has not begun a replay, so that the export may be tried.
+var errNotServed = errors.New("the server does not replay this")
+
+// askServer lets the server replay the journal. With isComplete it gives all that an export would,
+// or errNotServed. Otherwise it gives the user's part.
+func (p *replayCommand) askServer(ctx context.Context, o *replay.Options, isComplete bool) (*replay.Summary, error) {
 	query := url.Values{"longerThan": {o.LongerThan.String()}}
 	for name, value := range map[string]string{
 		"group": o.Group, "component": o.Component, "only": strings.Join(o.Kinds, ","),
@@ -127,13 +187,31 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options) (summa
 			query.Set(name, value)
 		}
 	}
+	if o.Emit == nil {
+		query.Set("only", "takeover") // the summary is the same for any kind, and this one is rare
+	}
+	if isComplete {
+		query.Set("complete", "true")
+		query.Set("hindsight", strconv.FormatBool(o.Hindsight))
+	}
 	response, err := p.GetStream(ctx, "/v1/replay?"+query.Encode())
+	if err != nil && isComplete && ctx.Err() == nil && cli.ExitCode(ctx, err) != cli.ExitUnreachable {
+		return nil, errNotServed
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
 
-	for events := sse.NewReader(response.Body, func() {}); ; {
+	progress := p.NewProgress("replay", func() uint64 { return 0 })
+	summary, err := p.readEntries(ctx, response.Body, o, progress)
+	return summary, progress.Finish(ctx, err, p.resumeCommand(*o, progress.Done))
+}
+
+func (p *replayCommand) readEntries(
+	ctx context.Context, stream io.Reader, o *replay.Options, progress *cli.Progress,
+) (summary *replay.Summary, _ error) {
+	for events := sse.NewReader(stream, func() {}); ; {
 		event, err := events.Next()
 		var entry replay.Entry
 		switch {
@@ -149,6 +227,9 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options) (summa
 		case o.Emit != nil:
 			if err = json.Unmarshal([]byte(event.Data), &entry); err == nil {
 				err = o.Emit(&entry)
+			}
+			if !entry.Open && entry.Sequence > progress.Done { // its record may have more entries
+				progress.Advance(entry.Sequence - 1)
 			}
 		}
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,8 +27,8 @@ import (
 //
 //	source --records--> replay.Timeline --entries--> timelinePrinter
 //
-// Reading always starts at the first record, even with --from or --after,
-// because the meaning of a record depends on the state before it.
+// The meaning of a record depends on the state before it, so reading starts at the first
+// record. A server has snapshots and can select a group, so it replays a part itself.
 type replayCommand struct {
 	*cli.Source
 	group, component string
@@ -111,14 +112,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 
 	out := &timelinePrinter{command: p, options: o}
 	o.Emit, o.Now = out.printFunc(), time.Now()
-	timeline := replay.NewTimeline(o)
-	summary, err := p.readTimeline(ctx, timeline, o)
-	isFromServer := cli.IsForbidden(err)
-	if isFromServer {
-		summary, err = p.askServer(ctx, &o)
-	} else if ctx.Err() != nil && err != nil {
-		return errors.Join(err, out.printPartial(timeline))
-	}
+	summary, timeline, err := p.replay(ctx, o, out)
 	if err != nil {
 		return err
 	}
@@ -133,7 +127,11 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	// If no entry was about a group, a name may be misspelled. JSON output
 	// still gets its summary before the error, so that it is well-formed.
 	var nameErr error
-	if out.entries == out.withoutGroup && !isFromServer && !timeline.HasForgotten() {
+	switch {
+	case out.entries > out.withoutGroup:
+	case timeline == nil && len(summary.Components) == 0:
+		nameErr = p.notYetKnownError(ctx, o.To)
+	case timeline != nil && !timeline.HasForgotten():
 		nameErr = p.unknownNameError(timeline.View())
 	}
 	if nameErr != nil && p.format == "table" {
@@ -150,6 +148,43 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 		return err
 	}
 	return p.checkPresent(ctx)
+}
+
+// replay prints the entries. timeline is nil if the server has made them.
+func (p *replayCommand) replay(
+	ctx context.Context, o replay.Options, out *timelinePrinter,
+) (summary *replay.Summary, timeline *replay.Timeline, err error) {
+	err = errNotServed
+	// Only the export tells whether any group has ever had a component.
+	if p.File == "" && (o.Group != "" || (o.From != replay.Position{} && o.Component == "")) {
+		summary, err = p.askServer(ctx, &o, true)
+	}
+	if errors.Is(err, errNotServed) {
+		timeline = replay.NewTimeline(o)
+		summary, err = p.readTimeline(ctx, timeline, o)
+	}
+	if timeline != nil && cli.IsForbidden(err) {
+		timeline = nil
+		summary, err = p.askServer(ctx, &o, false)
+	}
+	if ctx.Err() != nil && err != nil {
+		err = errors.Join(err, out.printPartial(timeline))
+	}
+	return summary, timeline, err
+}
+
+// notYetKnownError returns an error if the group or component has come into being only after the range.
+func (p *replayCommand) notYetKnownError(ctx context.Context, to replay.Position) error {
+	if p.group == "" || p.to.Text == "" {
+		return nil
+	}
+	query := cli.FilterQuery(p.group, p.component, cli.AnyKind)
+	query.Set("at", cli.FormatPosition(to))
+	problem, ok := errors.AsType[*cli.Problem](p.Get(ctx, "/v1/groups?limit=1&"+query.Encode(), &struct{}{}))
+	if !ok || (problem.Status != http.StatusNotFound && p.hasRecords) {
+		return nil
+	}
+	return p.noRecordError("")
 }
 
 // resolveScope replaces a short name by that of its component.
@@ -219,7 +254,10 @@ func (p *replayCommand) unknownNameError(v *view.View) error {
 	case p.component == "" || slices.Contains(components, p.component):
 		return nil
 	}
+	return p.noRecordError(hint)
+}
 
+func (p *replayCommand) noRecordError(hint string) error {
 	upTo := ""
 	if p.to.Text != "" {
 		upTo = " up to " + p.to.Text

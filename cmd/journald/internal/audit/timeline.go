@@ -123,6 +123,13 @@ func (t *timelinePrinter) printPartial(timeline *replay.Timeline) error {
 		return nil
 	}
 
+	if timeline == nil { // the server's totals come only at the end
+		if t.command.format == "table" {
+			return nil
+		}
+		return t.printSummary(&replay.Summary{Partial: true})
+	}
+
 	s, err := timeline.End(time.Time{})
 	if err != nil {
 		return err
