@@ -73,7 +73,7 @@ monitoring:
   endpoint: {} # further fields of the endpoint, such as tlsConfig
 
 resources:
-  requests: {cpu: 100m, memory: 256Mi}
+  requests: {cpu: 100m, memory: 384Mi} # 128Mi of it for questions about the past
 
 # null removes a key. On OpenShift the chart leaves out the ids that are 65532.
 podSecurityContext:
