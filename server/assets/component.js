@@ -10,6 +10,7 @@ import { badge, findingItem, hasDeparted, healthBadge, mutedList, observedMark, 
 import { mayOrder } from "./identity.js";
 import { isPassedRun, isRoutineRun, subjectOf } from "./live.js";
 import { candidateOrders, forgetButton, muteButtons, orderButton, pauseButton } from "./order-dialog.js";
+import { ownMute } from "./orders.js";
 import { age, duration, exact } from "./time.js";
 import { Timeline, timelineSlot } from "./timeline.js";
 import { holder, sentence } from "./words.js";
@@ -123,7 +124,7 @@ export class ComponentView {
       h("div", { class: "title" }, h("h1", {}, row.component),
         row.onlyObserved && observedMark(),
         this.mayOrder && !row.onlyObserved && orderButton({ kind: "transfer", ...this.scope, chances: details.chances?.filter((c) => c.candidate !== row.candidate) }),
-        this.mayOrder && [...muteButtons(this.scope, row.mute?.sequence === group.mute?.sequence ? undefined : row.mute), forgetButton(row)],
+        this.mayOrder && [...muteButtons(this.scope, ownMute(group, row)), forgetButton(row)],
         this.mayOrderGroup && group.mute && muteButtons({ group: row.group }, group.mute),
         this.mayOrderGroup && (group.paused || !row.onlyObserved) && pauseButton(row.group, group.paused)),
       facts(row, history),

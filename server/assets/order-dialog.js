@@ -8,7 +8,7 @@ import { describe } from "./events.js";
 import { obstacleText } from "./findings.js";
 import { userName } from "./identity.js";
 import { follow, subjectOf } from "./live.js";
-import { carryOut, newStep, plan } from "./orders.js";
+import { carryOut, plan, protectLaterMute } from "./orders.js";
 import { exact, formatTime } from "./time.js";
 import { sentence } from "./words.js";
 
@@ -39,9 +39,17 @@ const verbOf = ({ kind, mutedUntil }) => (mutedUntil ? "Extend mute" : kind[0].t
 /** @param {Subject} s */
 const titleOf = (s) => `${verbOf(s)} ${s.sequence ? "record " + s.sequence : s.candidate ?? (s.component ? `${s.group}/${s.component}` : "group " + s.group)}`;
 
+/**
+ * Keeps a button from turning into its neighbour when another one comes or goes.
+ * An order shares its key with its opposite, which takes over the focus.
+ * @param {Subject} subject
+ */
+const keyOf = ({ kind, component, candidate }) => [kind.replace("resume", "pause").replace("include", "exclude"), component, candidate].join(" ");
+
 /** @param {Subject} subject */
 export const orderButton = (subject, text = verbOf(subject)) => h("button", {
   type: "button", class: subject.kind === "transfer" && "primary", "data-order": JSON.stringify(subject), "aria-label": titleOf(subject),
+  "data-key": keyOf(subject),
 }, text, "…");
 
 /**
@@ -120,7 +128,7 @@ class OrderDialog {
   /** Discards the dry run, which was for other input. */
   reset() {
     this.steps = undefined;
-    this.submit.textContent = this.subject.sequence ? verbOf(this.subject) : "Dry run";
+    this.submit.textContent = "Dry run";
     update(this.preview);
     update(this.outcome);
   }
@@ -141,7 +149,6 @@ class OrderDialog {
   async advance() {
     if (this.isBusy) return;
     const input = this.steps?.[0].input ?? this.input();
-    if (this.subject.sequence) this.steps ??= [newStep(this.subject, input)];
     this.submit.focus();
     this.setBusy(true);
     try {
@@ -166,7 +173,7 @@ class OrderDialog {
    * @param {string} text
    */
   report(tone, text) {
-    update(this.outcome, h("b", { class: tone }, name(text)));
+    update(this.outcome, h("b", { class: tone }, sentence(text)));
     this.outcome.scrollIntoView({ block: "nearest" });
   }
 
@@ -183,7 +190,10 @@ class OrderDialog {
 
   /** @param {Step[]} steps */
   async send(steps) {
-    if (!this.isSent) this.followSteps(steps);
+    if (!this.isSent) {
+      await protectLaterMute(steps[0], this.closed.signal);
+      this.followSteps(steps);
+    }
     this.isSent = true;
     this.cancel.textContent = "Close";
     update(this.preview);
@@ -240,7 +250,7 @@ const warningsOf = (warnings = []) => warnings.map((text) => h("p", { class: "wa
 
 /** @param {Step} step */
 function previewOf(step) {
-  const { kind, group, component, candidate, input } = step;
+  const { kind, group, component, candidate, sequence, input } = step;
   const { verdict, says, warnings, reason, remedy, advice, decided, prospects } = /** @type {import("./orders.js").DryRun} */ (step.dryRun);
   const isRefused = verdict === "invalid";
   const moves = isRefused ? [] : prospects.filter((p) => p.holder !== p.next);
@@ -254,5 +264,5 @@ function previewOf(step) {
     h("b", { class: isRefused ? "bad" : "good" }, `${isRefused ? "✕" : "✓"} ${titleOf(step)} ${says}`),
     warningsOf(warnings),
     h("ul", {}, lines.map((line) => line && h("li", {}, sentence(line)))),
-    !isRefused && command([kind, component ? `${group}/${component}` : group, ...(candidate ? [candidate] : [])], input));
+    !isRefused && command([kind, String(sequence ?? (component ? `${group}/${component}` : group)), ...(candidate ? [candidate] : [])], input));
 }

@@ -1,7 +1,8 @@
 // @ts-check
 // Plans and sends the requests of an order. A drain is an exclusion, and then a
 // transfer of each component that the candidate leads.
-import { componentPath, get, groupPath, post, readGroups } from "./api.js";
+import { componentPath, get, groupPath, post, readGroups, Refusal } from "./api.js";
+import { exact } from "./time.js";
 
 /**
  * @typedef {object} Subject
@@ -36,14 +37,14 @@ import { componentPath, get, groupPath, post, readGroups } from "./api.js";
  * @param {Input} input
  * @returns {Step}
  */
-export const newStep = (subject, input) => ({ ...subject, input, id: crypto.getRandomValues(new Uint32Array(4)).join("-") });
+const newStep = (subject, input) => ({ ...subject, input, id: crypto.getRandomValues(new Uint32Array(4)).join("-") });
 
 /**
  * @param {Step} step
  * @param {string} query
  */
 function send({ kind, group, component, candidate, session, sequence, input, id }, query) {
-  if (sequence) return post(`/v1/approvals/${sequence}/${kind}`, { ...input, id });
+  if (sequence) return post(`/v1/approvals/${sequence}/${kind}?${query}`, { ...input, id });
   const path = component ? componentPath(group, component) : groupPath(group);
   if (kind === "forget") return post(`${path}/withdraw?${query}`, { ...input, ends: true, session, id });
   return post(`${path}/${kind}?${query}`, { ...input, candidate, id });
@@ -67,6 +68,30 @@ const isExcluded = async ({ group, candidate }, signal) =>
   (await readGroups({ group }, signal)).groups.get(group)?.candidates.some((k) => k.name === candidate && k.excluded);
 
 /**
+ * Throws if the step would shorten a mute. A mute replaces the one before it,
+ * which somebody else may have given since the dialog was opened.
+ * @param {Step} step
+ * @param {AbortSignal} signal
+ */
+export async function protectLaterMute({ kind, group, component, input }, signal) {
+  if (kind !== "mute") return;
+  /** @type {import("./api.js").Groups} */
+  const { groups: [found] } = await get("/v1/groups", { group, component, limit: 1 }, signal);
+  const mute = component ? found?.components[0] && ownMute(found, found.components[0]) : found?.mute;
+  if (mute && Date.parse(mute.until) > Date.parse(input.until ?? "")) {
+    const detail = `meanwhile ${mute.actor} has muted it until ${exact(Date.parse(mute.until))}, and this order would shorten that`;
+    throw new Refusal(409, detail, "later-mute");
+  }
+}
+
+/**
+ * Returns the mute of a component, unless it is that of its group.
+ * @param {import("./api.js").Group} group
+ * @param {import("./api.js").Row} row
+ */
+export const ownMute = (group, row) => (row.mute?.sequence === group.mute?.sequence ? undefined : row.mute);
+
+/**
  * Returns the steps of an order, each with its dry run. It stores nothing.
  * @param {Subject} subject
  * @param {Input} input
@@ -80,6 +105,7 @@ export async function plan(subject, input, signal) {
   }
   for (const step of steps) {
     signal.throwIfAborted();
+    await protectLaterMute(step, signal);
     step.dryRun = await send(step, "dryRun=true");
   }
   // After the approval of its exclusion, a drain must not ask for that again.
@@ -103,7 +129,7 @@ export async function carryOut(subject, steps, signal) {
       const { term } = await get(componentPath(step.group, step.component), {}, signal);
       if (term?.candidate !== subject.candidate) continue;
     }
-    answer = await send(step, "wait=done&timeout=50s"); // proxies often wait 60 s
+    answer = await send(step, step.sequence ? "" : "wait=done&timeout=50s"); // proxies often wait 60 s
     if (answer.verdict === "pending") {
       const rest = isDrain ? " Drain again after the approval." : "";
       return { isDone: false, text: `Record ${answer.sequence} ${answer.reason}.${rest}`, asOf: answer.sequence, warnings: answer.warnings };

@@ -40,7 +40,8 @@ await step(other, "an observer only reads, and an admin approves", async () => {
   await check(other, "approval");
   await click(other, /^Approve record/);
   await other.getByLabel("Reason").fill("agreed");
-  await click(other, "Approve");
+  await click(other, "Dry run");
+  await click(other, "Approve now");
   await has(other, "Done");
 });
 

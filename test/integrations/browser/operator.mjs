@@ -14,14 +14,12 @@ export async function openDialog(page, title, reason, actor) {
   return dialog;
 }
 
-/** Confirms a dialog, after its dry run if it has one. It returns the outcome, and closes the dialog. */
+/** Confirms a dialog, after its dry run. It returns the outcome, and closes the dialog. */
 export async function confirm(dialog) {
   const submit = dialog.locator("[type=submit]");
-  if (await submit.textContent() === "Dry run") {
-    await submit.click();
-    await has(dialog, /would be|Not done/);
-    assert.notEqual(await submit.textContent(), "Dry run", await dialog.innerText());
-  }
+  await button(dialog, "Dry run").click();
+  await has(dialog, /would be|Not done/);
+  assert.notEqual(await submit.textContent(), "Dry run", await dialog.innerText());
   await submit.click();
   const outcome = await dialog.getByRole("status").filter({ hasText: /^(?!In progress)./ }).textContent();
   await button(dialog, "Close").click();
