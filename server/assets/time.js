@@ -114,7 +114,7 @@ export function renewAges() {
 export function parseTime(text) {
   const before = /^-(\d+(?:\.\d+)?)([smhdw])$/.exec(text);
   if (before) return Date.now() - Number(before[1]) * units[/** @type {keyof typeof units} */ (before[2])];
-  return Date.parse(text);
+  return /^\d{4}-/.test(text) ? Date.parse(text) : NaN; // Date.parse would take seq:40 for the year 2040
 }
 
 /**
@@ -144,7 +144,9 @@ export function parseMoment(typed) {
   const on = (/** @type {string} */ d) => Date.parse(`${d}T${hours.padStart(2, "0")}${rest}${zone.replace(/z|utc/, "Z")}`);
   const at = date ? on(date === "yesterday" ? localDate(-1) : date) : [1, 0, -1, -2].map(localDate).map(on).find((t) => t <= Date.now());
   const isDay = !date || date === "yesterday" || new Date(date).toJSON()?.startsWith(date); // not 30 February
-  return at && isDay ? formatTime(at) : undefined;
+  if (!at || !isDay) return undefined;
+  const finer = /\.\d{3}(\d{1,6})/.exec(rest)?.[1]; // a record's time has nanoseconds, which a Date drops
+  return finer ? new Date(at).toISOString().replace("Z", finer + "Z") : formatTime(at);
 }
 
 const monthNames = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
