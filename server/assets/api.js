@@ -36,6 +36,8 @@
  * @property {Alert[]} [alerts]
  * @property {Mute} [mute] its own or its group's
  * @property {boolean} [missedReports]
+ * @property {string} [lastHeard] the last report of a leader that sends no regular signs of life
+ * @property {boolean} [unheard] that report is old
  */
 /** @typedef {{sequence: number, until: string, actor: string, reason: string}} Mute */
 /**

@@ -11,7 +11,7 @@ const roles = { table: "table", thead: "rowgroup", tbody: "rowgroup", tr: "row",
 
 /**
  * Returns a new element. An attribute that is false, null or undefined is left
- * out, and one that is true is empty.
+ * out, and one that is true is empty, except that ARIA needs the word "true".
  * @param {string} tag
  * @param {Record<string, unknown>} [attributes]
  * @param {...(Child | Child[])} children
@@ -23,7 +23,7 @@ export function h(tag, attributes = {}, ...children) {
   if (role) element.setAttribute("role", role);
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false || value === null || value === undefined) continue;
-    element.setAttribute(name, value === true ? "" : String(value));
+    element.setAttribute(name, value === true && !name.startsWith("aria-") ? "" : String(value));
   }
   for (const child of children.flat()) {
     if (child === false || child === null || child === undefined || child === "") continue;

@@ -5,6 +5,10 @@ import { card, h, table, update } from "./dom.js";
 import { badge } from "./findings.js";
 
 const states = {
+  led: "A leader has confirmed its address, and has not fallen silent.",
+  down: "A leader is expected, and none works.",
+  unknown: "journald can't see the election or its leader, so the last known leader may be gone.",
+  "not-wanted": "Nobody leads, and no leader is expected.",
   confirmed: "A leader works, and its address is known.",
   granted: "A candidate was elected, and has not confirmed its address yet.",
   observed: "A target that journald only watches shows a leader.",
@@ -12,7 +16,6 @@ const states = {
   vacant: "Nobody leads.",
   released: "The leader has stepped down, and nobody has followed yet.",
   lapsed: "The leader has stopped renewing its lease.",
-  unknown: "journald can't see the election, so the last known leader may be gone.",
   ended: "The election is over, and needs no leader.",
 };
 

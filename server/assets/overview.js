@@ -12,7 +12,7 @@ import { mayOrder } from "./identity.js";
 import { Changes, isRoutineRun, Paced, subjectOf } from "./live.js";
 import { candidateOrders, muteButtons, pauseButton } from "./order-dialog.js";
 import { matcher } from "./search.js";
-import { age } from "./time.js";
+import { age, exact } from "./time.js";
 import { holder, sentence } from "./words.js";
 
 /** @typedef {import("./api.js").Group} Group */
@@ -324,6 +324,7 @@ function withRemarks(row, findingsAbout) {
   const titles = findingsAbout.get(keyOf(row))?.filter((f) => f.name !== "NoLeader").map(titleOf) ?? [];
   if (row.mute) titles.push("Muted");
   if (row.yield) titles.push("Told to step down");
+  if (row.unheard) titles.push("Last heard " + exact(Date.parse(row.lastHeard ?? "")));
   return titles.length ? { ...row, remarks: [...new Set(titles)].join(" · ") } : row;
 }
 
