@@ -290,7 +290,7 @@ func (s *Server) addTermsTable(
 	newest := all[:min(len(all), limit)]
 	table.Terms = s.indexedTerms(key, newest)
 	if table.Terms == nil {
-		table.Terms, err = s.describeTerms(ctx, key, newest, nil)
+		table.Terms, err = s.describeTerms(ctx, newest, nil)
 	}
 	for i := range table.Terms {
 		if t := &table.Terms[i]; t.Cause != nil {

@@ -334,3 +334,20 @@ func TestALongHistoryIsOnePass(t *testing.T) {
 	require.Equal(t, want, got)
 	require.Less(t, p.read, terms)
 }
+
+func TestManySingleReadsBecomeOneOfTheirBlock(t *testing.T) {
+	p := newPast(t, generated(t, generate.Source{Seed: 1, Records: 3000}), 5000, 0)
+	singly := 0
+	for _, r := range p.records {
+		if r.Event.Data.Kind() != "grant" {
+			continue
+		}
+		if got, ok := p.views.RecordOfTerm(t.Context(), r.Sequence); ok {
+			require.Equal(t, []any{r.Sequence, r.Time, r.Raw}, []any{got.Sequence, got.Time, got.Raw})
+		} else {
+			singly++
+		}
+	}
+	require.Less(t, singly, 3*readsPerBlock)
+	require.LessOrEqual(t, p.read, len(p.records))
+}

@@ -59,6 +59,8 @@ type Views struct {
 	Sources
 	replays *quota.Quota
 	cache   cache
+
+	singleReads readCounts
 }
 
 // NewViews returns the past views of a journal.

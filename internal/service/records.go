@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -156,49 +157,25 @@ func (s *Service) ReadRecordsBySequence(ctx context.Context, sequences []uint64)
 // ReadKeptRecords is like [Service.ReadRecordsBySequence], but leaves out those that are lost for good.
 // It is for answers about terms, so it also corrects the times from a wrong clock.
 func (s *Service) ReadKeptRecords(ctx context.Context, sequences []uint64) (map[uint64]journal.Record, error) {
-	found, err := s.readRecords(ctx, sequences, true)
-	s.correctTimes(found)
-	return found, err
-}
-
-// Limits of [Service.ReadAhead].
-const (
-	minTermsAhead      = 4
-	maxSpreadPerTerm   = 10_000 // records of the journal
-	maxRecordsPerTerm  = 20     // records of the component
-	maxBytesAhead      = 8 << 20
-	termsPerPacedRange = 256
-)
-
-// ReadAhead reads a component's records in the range of some of its terms, if that is faster than
-// to read those of each term singly. The result may lack any of them. It is dated as by [Service.ReadKeptRecords].
-func (s *Service) ReadAhead(ctx context.Context, group, component string, from, to, terms uint64) map[uint64]journal.Record {
-	found, size := map[uint64]journal.Record{}, 0
-	isCharged := s.paced.newPace(ctx).bytesPerSecond != 0 && terms < termsPerPacedRange // see leastReadBytes
-	if terms < minTermsAhead || to-from > terms*maxSpreadPerTerm || isCharged {
-		return found
+	found := make(map[uint64]journal.Record, len(sequences))
+	if s.paced.newPace(ctx).bytesPerSecond == 0 { // a block would be charged to the sender
+		sequences = slices.DeleteFunc(slices.Clone(sequences), func(sequence uint64) bool {
+			r, ok := s.historicViews.RecordOfTerm(ctx, sequence)
+			if ok {
+				found[sequence] = r
+			}
+			return ok
+		})
 	}
-	release, err := s.recordPages.Await(ctx)
-	if err != nil {
-		return found
-	}
-	defer release()
-	q := records.Query{From: from, Subjects: []string{records.Subject(group, component, "")}}
-	_ = s.paced.Each(ctx, q, func(r *journal.Record) bool { // the single reads will tell
-		found[r.Sequence], size = *r, size+len(r.Raw)
-		return r.Sequence < to && size < maxBytesAhead && uint64(len(found)) < terms*maxRecordsPerTerm
-	})
-	s.correctTimes(found)
-	return found
-}
-
-func (s *Service) correctTimes(found map[uint64]journal.Record) {
+	rest, err := s.readRecords(ctx, sequences, true)
+	maps.Copy(found, rest)
 	s.opts.Projector.Read(func(v *view.View) {
 		for sequence, r := range found {
 			r.Time = v.DateOf(sequence, r.Time)
 			found[sequence] = r
 		}
 	})
+	return found, err
 }
 
 func (s *Service) readRecords(ctx context.Context, sequences []uint64, skipLost bool) (map[uint64]journal.Record, error) {

@@ -1,0 +1,80 @@
+package history
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/journal"
+)
+
+// A list of terms needs a few records of each. A long list, or one for each component, needs so many that it is
+// faster to read all records. Nobody knows that in advance. So a block of the journal is read and cached once
+// its single reads have cost about as much, which never takes more than twice the better way.
+const (
+	blockRecords  = 1024
+	readsPerBlock = 32
+	maxBlockBytes = 2 << 20
+	maxCounts     = 4096
+)
+
+// block has those records of a range of sequences that terms may cite, not yet decoded.
+type block struct {
+	number  uint64
+	records []journal.Record
+}
+
+// readCounts has the number of single reads by block.
+type readCounts struct {
+	mu     sync.Mutex
+	counts map[uint64]int
+}
+
+// isWorthReading counts a single read.
+func (c *readCounts) isWorthReading(block uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.counts == nil || len(c.counts) > maxCounts {
+		c.counts = map[uint64]int{}
+	}
+	c.counts[block]++
+	return c.counts[block]%readsPerBlock == 0
+}
+
+// RecordOfTerm returns a record from its block. If ok is false, the caller has to read it singly.
+func (h *Views) RecordOfTerm(ctx context.Context, sequence uint64) (_ journal.Record, ok bool) {
+	number := sequence / blockRecords
+	b := cached(&h.cache, share, func(b *block) bool { return b.number == number })
+	if b == nil && !h.singleReads.isWorthReading(number) {
+		return journal.Record{}, false
+	}
+	if b == nil {
+		b = h.readBlock(ctx, number)
+	}
+	i, ok := slices.BinarySearchFunc(b.records, sequence, func(r journal.Record, s uint64) int { return cmp.Compare(r.Sequence, s) })
+	if !ok {
+		return journal.Record{}, false
+	}
+	r := &b.records[i]
+	return journal.NewRecord(r.Sequence, r.Time, r.Subject, r.Raw), true
+}
+
+func (h *Views) readBlock(ctx context.Context, number uint64) *block {
+	const bytesPerRecord = 250
+	b, size, last := &block{number: number}, 0, (number+1)*blockRecords-1
+	// After an error the block lacks records, whose single reads will report it.
+	_ = h.Reader.Each(ctx, records.Query{From: number * blockRecords, Page: blockRecords / 2}, func(r *journal.Record) bool {
+		switch r.Event.Data.(type) {
+		case *journal.Health, *journal.Push, *journal.Join, *journal.Alert, *journal.Clear:
+		default:
+			b.records = append(b.records, journal.Record{Sequence: r.Sequence, Time: r.Time, Subject: r.Subject, Raw: bytes.Clone(r.Raw)})
+			size += bytesPerRecord + len(r.Raw)
+		}
+		return r.Sequence < last && size < maxBlockBytes
+	})
+	h.cache.add(b, size)
+	return b
+}
