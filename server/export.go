@@ -53,6 +53,7 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
+	s.service.Past().MakeRoom()
 	err = s.export(ctx, export.NewWriter(out, opts))
 	if err == nil {
 		return nil

@@ -10,15 +10,14 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/view"
+	"github.com/leadership-journal/journald/journal/stream"
 )
 
-// termsOf returns the events of n terms, which go round some groups.
-func termsOf(prefix string, groups, first, n int) (all []journal.Event) {
+// eventsOfTerms returns the events of n terms, which go round some groups.
+func eventsOfTerms(prefix string, groups, first, n int) (all []journal.Event) {
 	for i := first; i < first+n; i++ {
 		session := fmt.Sprint(prefix, i)
 		for _, data := range []journal.Data{
@@ -37,26 +36,17 @@ func termsOf(prefix string, groups, first, n int) (all []journal.Event) {
 // startAfter starts an instance from a snapshot. Its journal has twelve terms of the group quiet0, among many of others.
 func startAfter(b *testing.B, groups, terms int) *harness {
 	b.Helper()
-	return start(b, options{full: true, maxStore: 2 << 30, initialView: func(h *harness) *view.View {
-		v := view.New()
-		v.KeepVerdicts()
-		for first, step := 0, terms/120; first < terms; first += step {
-			events := termsOf("g", groups, first, step)
-			if first%(10*step) == 0 {
-				events = append(events, termsOf("quiet", 1, first, 1)...)
+	const quietTerms, steps = 12, 120
+	return prepare(b, "", uint64(3*(terms+quietTerms)), func(l *stream.Log) { //nolint:gosec // positive
+		for i := range steps {
+			events := eventsOfTerms("g", groups, i*terms/steps, terms/steps)
+			if i%(steps/quietTerms) == 0 {
+				events = append(events, eventsOfTerms("quiet", 1, i, 1)...)
 			}
-			acks, err := h.log.Append(b.Context(), events...)
+			_, err := l.Append(b.Context(), events...)
 			require.NoError(b, err)
-			if (first+step)%(terms/3) == 0 {
-				h.goOn(v, acks[len(acks)-1].Sequence)
-				_, err = h.archive.Save(b.Context(), v)
-				require.NoError(b, err)
-			}
 		}
-		v, err := h.archive.View(b.Context(), func(archive.Snapshot) bool { return true })
-		require.NoError(b, err)
-		return v
-	}})
+	})
 }
 
 // spend returns the processor time of a request, including the embedded server's.
@@ -68,27 +58,25 @@ func (h *harness) spend(b *testing.B, path string) (time.Duration, []byte) {
 	return testenv.ProcessorTime(b) - before, answer.Body.Bytes()
 }
 
-// BenchmarkOneGroup compares the first question of each kind about a quiet group with the list of
-// that group's records, in two journals of which one is ten times larger. Run it with -benchtime 1x.
+// BenchmarkOneGroup compares the first question of each kind about a quiet group with a replay of
+// that group, in two journals of which one is ten times larger. Run it with -benchtime 1x.
 func BenchmarkOneGroup(b *testing.B) {
 	for _, groups := range []int{100, 1000} {
-		h := startAfter(b, groups, 36*groups)
-		at := fmt.Sprint("seq:", 60*groups)
-		h.spend(b, "/v1/events?group=quiet0")
-		list, _ := h.spend(b, "/v1/events?group=quiet0")
-		for _, ask := range [][2]string{
-			{"why", "/v1/groups/quiet0/components/db/why?at=" + at}, {"replay", "/v1/replay?group=quiet0&from=" + at},
-			{"report", "/v1/report?group=quiet0"}, {"verdicts", "/v1/events?limit=40&from=" + at},
-		} {
-			b.Run(fmt.Sprintf("%s/groups=%d", ask[0], groups), func(b *testing.B) {
-				var spent time.Duration
-				for b.Loop() {
-					took, _ := h.spend(b, ask[1])
-					spent = max(spent, took)
+		b.Run(fmt.Sprint("groups=", groups), func(b *testing.B) {
+			h, at := startAfter(b, groups, 36*groups), fmt.Sprint("seq:", 60*groups)
+			h.spend(b, "/v1/replay?group=quiet0")
+			for b.Loop() {
+				whole, _ := h.spend(b, "/v1/replay?group=quiet0")
+				b.ReportMetric(whole.Seconds()*1000, "cpu-ms/replay")
+				for name, path := range map[string]string{
+					"why": "/v1/groups/quiet0/components/db/why?at=" + at, "range": "/v1/replay?group=quiet0&from=" + at,
+					"report": "/v1/report?group=quiet0", "verdicts": "/v1/events?limit=36&from=" + at,
+				} {
+					spent, _ := h.spend(b, path)
+					b.ReportMetric(float64(spent)/float64(whole), name+"/replay")
 				}
-				b.ReportMetric(float64(spent)/float64(list), "x-list")
-			})
-		}
+			}
+		})
 	}
 }
 
@@ -104,6 +92,6 @@ func BenchmarkLongHistory(b *testing.B) {
 			require.NoError(b, json.Unmarshal(body, &page))
 			spent, cursor = spent+took, page.Next
 		}
-		b.ReportMetric(float64(spent)/float64(replay), "x-replay")
+		b.ReportMetric(float64(spent)/float64(replay), "history/replay")
 	}
 }

@@ -40,7 +40,7 @@ func (c *cache) add(value any, bytes int) {
 	total, hasOversized := 0, false
 	for i := len(c.entries) - 1; i >= 0; i-- {
 		switch e := c.entries[i]; {
-		case e.bytes > cacheBytes && !hasOversized:
+		case e.isOversized() && !hasOversized:
 			hasOversized = true
 		case total+e.bytes > cacheBytes:
 			c.remove(i)
@@ -63,8 +63,16 @@ func (c *cache) drop(selects func(*cacheEntry) bool) {
 	}
 }
 
-// makeRoom drops the entry that a new view of all groups would replace, so that the two don't exist at once.
-func (c *cache) makeRoom() { c.drop(func(e *cacheEntry) bool { return e.bytes > cacheBytes }) }
+func (e *cacheEntry) isOversized() bool { return e.bytes > cacheBytes }
+
+func (c *cache) hasOversized() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.ContainsFunc(c.entries, (*cacheEntry).isOversized)
+}
+
+// MakeRoom drops a large view from the cache. Whoever builds a view of all groups calls it, so that the two don't exist at once.
+func (h *Views) MakeRoom() { h.cache.drop((*cacheEntry).isOversized) }
 
 // use tells what a caller does with a cached value.
 type use bool

@@ -52,7 +52,7 @@ func (h *Views) begin(ctx context.Context, group string, fits func(archive.Snaps
 	if f, err := h.beginGroup(ctx, group, h.present().Since, fits); f != nil || err != nil {
 		return f, err
 	}
-	h.cache.makeRoom()
+	h.MakeRoom()
 	return h.beginAll(ctx, fits)
 }
 
@@ -201,7 +201,9 @@ func (f *fold) recordsOfOthers(ctx context.Context, now *present, end uint64, ma
 	for _, mark := range marks {
 		if err == nil && mark > f.sequence && mark < end {
 			var tick journal.Record
-			tick, err = f.tick(ctx, now, mark)
+			if tick, err = f.tick(ctx, now, mark); mark < now.Since && errors.Is(err, journal.ErrHole) {
+				err = nil // a restore before the known ties has skipped it
+			}
 			others = append(others, tick)
 		}
 	}

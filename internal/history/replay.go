@@ -32,7 +32,7 @@ func (h *Views) Range(ctx context.Context, o replay.Options) (*Range, error) {
 		return nil, err
 	}
 	unexplained := r.Timeline.Unexplained()
-	if len(unexplained) > maxCatchUps {
+	if len(unexplained) > maxCatchUps || (len(unexplained) > 0 && r.now.earliestRange() > 0) {
 		return h.rangeFrom(ctx, o, upTo(0))
 	}
 	for group, components := range unexplained {
@@ -46,13 +46,7 @@ func (h *Views) Range(ctx context.Context, o replay.Options) (*Range, error) {
 func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(archive.Snapshot) bool) (r *Range, err error) {
 	r = &Range{options: o, now: h.present()}
 	isKnown := func(s archive.Snapshot) bool { return s.Sequence <= r.now.sequence && fits(s) }
-
-	// Before the known ties, a replay of one group is wrong only by the seconds for which the clock may have stood still.
-	earliest := r.now.Since
-	if earliest < journal.MinRestored && !slices.ContainsFunc(r.now.steps, func(s view.ClockStep) bool { return s.Sequence <= earliest }) {
-		earliest = 0
-	}
-	if r.fold, err = h.beginGroup(ctx, o.Group, earliest, isKnown); r.fold == nil && err == nil {
+	if r.fold, err = h.beginGroup(ctx, o.Group, r.now.earliestRange(), isKnown); r.fold == nil && err == nil {
 		r.fold, err = h.begin(ctx, AllGroups, isKnown)
 	}
 	if err != nil {
@@ -61,6 +55,15 @@ func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(archi
 	o.Start = r.fold.view
 	r.Timeline = replay.NewTimeline(o)
 	return r, nil
+}
+
+// earliestRange returns the sequence from which one group can be replayed alone. Before the known
+// ties that is wrong only by the seconds for which the clock may have stood still, unless it has stepped.
+func (p *present) earliestRange() uint64 {
+	if slices.ContainsFunc(p.steps, func(s view.ClockStep) bool { return s.Sequence <= p.Since }) {
+		return p.Since
+	}
+	return 0
 }
 
 // catchUp tells the timeline how some components of a group have come to be as in its snapshot.
@@ -72,7 +75,9 @@ func (r *Range) catchUp(ctx context.Context, group string, components []string) 
 		before = min(before, r.fold.view.Component(group, name).Epoch)
 	}
 	o := replay.Options{Group: group, From: replay.Position{Sequence: start + 1}}
-	earlier, err := r.fold.rangeFrom(ctx, o, func(s archive.Snapshot) bool { return s.Sequence < before })
+	earlier, err := r.fold.rangeFrom(ctx, o, func(s archive.Snapshot) bool {
+		return s.Sequence < before && s.Sequence > r.now.Since // an older one may have to be read as a whole
+	})
 	if err != nil {
 		return err
 	}
@@ -103,7 +108,8 @@ func (r *Range) Each(ctx context.Context, add func(*journal.Record) error) error
 
 	// The summary tells of the first and the last record of the range, and the search beyond it counts from the next.
 	from, to := r.options.From, r.options.To
-	first, next := max(from.Sequence, 1), to.Sequence+1
+	first := max(from.Sequence, 1)
+	marks := []uint64{r.now.existing(to.Sequence), r.now.existing(to.Sequence + 1)}
 	if !from.Time.IsZero() {
 		found, err := r.fold.firstFrom(ctx, from)
 		if first = found.Sequence; err != nil {
@@ -112,20 +118,17 @@ func (r *Range) Each(ctx context.Context, add func(*journal.Record) error) error
 	}
 	if !to.Time.IsZero() {
 		found, err := r.fold.firstAfter(ctx, to)
-		if next = found.Sequence; err != nil {
+		if marks = []uint64{found.Previous(), found.Sequence}; err != nil {
 			return err
 		}
 	}
-	marks := []uint64{r.now.existing(first)}
-	if next > 1 {
-		marks = append(marks, r.now.existing(next-1), r.now.existing(next))
-	}
-	return r.fold.each(ctx, r.now.sequence, add, marks...)
+	return r.fold.each(ctx, r.now.sequence, add, append(marks, r.now.existing(first))...)
 }
 
 // Count corrects the number of records in a summary, since the timeline may not have had those of other groups.
 func (r *Range) Count(s *replay.Summary) {
-	if r.fold.group == AllGroups || s.Records == 0 {
+	mayHaveUnknownRestore := s.First < r.now.Since && s.Last >= journal.MinRestored && r.now.Since >= journal.MinRestored
+	if r.fold.group == AllGroups || s.Records == 0 || mayHaveUnknownRestore {
 		return
 	}
 	s.Records = s.Last - s.First + 1

@@ -103,6 +103,10 @@ func (t *Timelines) warmUp(ctx context.Context, delay time.Duration) {
 		if e := t.Live().Extent(); !needsOlderRecords(e, from) || (e.Start <= t.lastCut() && e.Entries > smallIndex/2) {
 			return
 		}
+		if t.views.cache.hasOversized() { // a step would add another view of that size
+			pause = delay
+			continue
+		}
 		began := time.Now()
 		err := t.extendBackward(ctx, t.Live(), from)
 
