@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -241,6 +242,9 @@ func (hv *historicView) foldGroup(ctx context.Context, f *fold, position replay.
 		return false, nil
 	}
 	err := f.advance(ctx, end)
+	if errors.Is(err, journal.ErrHole) {
+		return false, nil // it may lie between the position and the group's next record
+	}
 	return !position.After(f.view.Sequence(), f.view.Time()), err
 }
 

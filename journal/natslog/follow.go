@@ -349,6 +349,7 @@ func (f *follower) gapError(ctx context.Context, got uint64) error {
 func (f *follower) checkNextRecordExists(ctx context.Context, last uint64, info *Info) error {
 	_, err := f.log.getMessage(ctx, f.nextSequence)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
+		f.log.holes.Store(f.nextSequence, true)
 		return &permanentError{info.blame(holeError(f.nextSequence, last, info.Last))}
 	}
 	return err

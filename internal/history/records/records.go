@@ -57,9 +57,8 @@ func Matches(filter, subject string) bool {
 func Takeovers() string { return journal.Subject("_", "", "takeover") }
 
 // Each passes the records that are stored now to yield, until yield returns
-// false. Without subjects a missing record is an error that wraps
-// [journal.ErrHole]. With subjects gaps are normal, so a missing record can't
-// be detected.
+// false. A missing record is an error that wraps [journal.ErrHole]. With subjects
+// gaps are normal, so that error comes after the records, and only for a hole that another read has met.
 //
 // Without subjects the sequences must follow each other. If one is skipped, the
 // replica that answers may lack a record that the journal has. So Each asks the
@@ -77,6 +76,7 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 	wantConsecutive := len(q.Subjects) == 0
 	expected := q.From // 0 until the first record, if the query has no start
 	var holeErr error
+	var first, last uint64 // of a query by time, and of one that yield has ended
 	selection := natslog.Selection{From: q.From, Since: q.Since, Subjects: q.Subjects, Page: q.Page}
 	err = r.log.Select(ctx, selection, func(record *journal.Record) bool {
 		skipped := wantConsecutive && expected != 0 && record.Sequence != expected
@@ -87,13 +87,21 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 				return false
 			}
 		}
-		expected = record.Sequence + 1
-		return yield(record)
+		if expected = record.Sequence + 1; !q.Since.IsZero() && first == 0 {
+			first = record.Sequence
+		}
+		if !yield(record) {
+			last = record.Sequence
+		}
+		return last == 0
 	})
 	if err = cmp.Or(holeErr, err); err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
-	return nil
+	if hole := r.log.KnownHole(cmp.Or(first, q.From), last); hole != 0 && !wantConsecutive {
+		_, err = r.log.Read(ctx, hole, 1)
+	}
+	return err
 }
 
 // resolveTime replaces q.Since by a sequence where the server can't seek by time: across

@@ -74,6 +74,8 @@ func TestMissingRecordIsAnError(t *testing.T) {
 		require.ErrorContains(t, err, "6 to 6 are missing")
 		require.Equal(t, want, all)
 	}
+	_, err := read(records.Query{Subjects: []string{records.Subject("", "", "")}})
+	require.ErrorIs(t, err, journal.ErrHole, "a read by subject has passed it")
 	all, err := read(records.Query{From: 7})
 	require.NoError(t, err)
 	require.Equal(t, []uint64{7, 8, 9, 10}, all)
