@@ -212,7 +212,7 @@ func TestMissingRecord(t *testing.T) {
 		s.damage()
 		policy := filepath.Join(t.TempDir(), "policy.yaml")
 		require.NoError(t, os.WriteFile(policy, []byte("flapping: 9\n"), 0o600))
-		for _, args := range [][]string{{"replay"}, {"export"}, {"whatif", "--policy", policy}, {"replay", "--as-scenario", "demo"}} {
+		for _, args := range [][]string{{"replay"}, {"export"}, {"whatif", "--policy", policy}, {"replay", "--as-scenario", "demo"}, {"replay", "demo"}} {
 			r := s.run(args...)
 			require.Equal(t, cli.ExitUnreachable, r.code, "%v: %s", args, r.err)
 			require.Contains(t, r.err, "102 to 102 are missing", args)

@@ -39,9 +39,17 @@ func newOwnPart(s *cli.Source, group string) *ownPart {
 func (p *ownPart) Each(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	fn = view.UntilNewerRules(fn)
 	if end := p.endIfGroupIsListed(ctx); end > 0 {
-		return p.listGroup(ctx, from, end, fn)
+		return asInExport(p.listGroup(ctx, from, end, fn))
 	}
 	return p.listIfRefused(ctx, p.Reader.Each(ctx, from, fn), from, fn)
+}
+
+// asInExport gives a hole in the journal the exit code that it has in an export.
+func asInExport(err error) error {
+	if p, ok := errors.AsType[*cli.Problem](err); ok && p.Type == api.ProblemPrefix+"journal-hole" {
+		return cli.UnreachableError(err)
+	}
+	return err
 }
 
 // endIfGroupIsListed returns the journal's newest sequence if the server can list the whole group, and otherwise 0.
@@ -63,8 +71,11 @@ func (p *ownPart) listGroup(ctx context.Context, from, end uint64, fn func([]jou
 		return nil
 	}
 	to := "seq:" + strconv.FormatUint(end, 10)
-	err := cmp.Or(p.list(ctx, url.Values{"kind": {"takeover"}, "to": {to}}, from, collect), p.list(ctx, url.Values{"to": {to}}, end, collect))
-	if err != nil {
+	takeovers, isWhole := url.Values{"kind": {"takeover"}, "to": {to}}, map[string]bool{}
+	if p.learnRight(ctx, "_", isWhole) == nil && isWhole["_"] { // without a wildcard the server need not visit other records
+		takeovers["group"], takeovers["component"] = []string{"_"}, []string{"_"}
+	}
+	if err := cmp.Or(p.list(ctx, takeovers, from, collect), p.list(ctx, url.Values{"to": {to}}, end, collect)); err != nil {
 		return err
 	}
 
@@ -78,7 +89,7 @@ func (p *ownPart) listGroup(ctx context.Context, from, end uint64, fn func([]jou
 		}
 		return fn(page)
 	}
-	err = p.list(ctx, url.Values{"group": {p.group}, "to": {to}}, from, func(page []journal.Record) error {
+	err := p.list(ctx, url.Values{"group": {p.group}, "to": {to}}, from, func(page []journal.Record) error {
 		return pass(page, page[len(page)-1].Sequence)
 	})
 	if err != nil {
@@ -205,7 +216,7 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options, isComp
 
 	progress := p.NewProgress("replay", func() uint64 { return 0 })
 	summary, err := p.readEntries(ctx, response.Body, o, progress)
-	return summary, progress.Finish(ctx, err, p.resumeCommand(*o, progress.Done))
+	return summary, progress.Finish(ctx, asInExport(err), p.resumeCommand(*o, progress.Done))
 }
 
 func (p *replayCommand) readEntries(
