@@ -42,14 +42,14 @@ async function leadAndDie(group, route, fields) {
   });
 }
 
-async function dryRun(order) {
+async function dryRun(order, actor = "alice") {
   await click(order);
   await dialog.getByLabel("Reason").fill("retired");
-  await dialog.getByLabel("Your name").fill("alice");
+  await dialog.getByLabel("Your name").fill(actor);
   await click("Dry run");
 }
 
-await until(async () => (await Promise.all(["managed", "locks", "silent"].map((g) => read("/v1/groups/" + g)))).every((g) => g.configured));
+await until(async () => (await Promise.all(["managed", "locks", "silent", "guarded", "unheard"].map((g) => read("/v1/groups/" + g)))).every((g) => g.configured));
 await Promise.all([
   leadAndDie("locks", "lock", { session: "1" }), leadAndDie("silent", "lock", { session: "1" }),
   leadAndDie("managed", "campaign").then(() => journald("pause managed --reason test")),
@@ -138,6 +138,61 @@ await step(page, "a forget warns of what is alive", async () => {
   }
 });
 
+await step(page, "an extension does not shorten a mute that somebody else has given meanwhile", async () => {
+  for (const [scope, query, title] of [["cron/web", "&component=web", "cron/web"], ["cron", "", "group cron"]]) {
+    await journald(`mute ${scope} --for ${query ? "1h" : "6h"}`);
+    await page.goto("/?group=cron" + query);
+    await dryRun("Extend mute " + title);
+    await has("would be applied", dialog);
+    await journald(`mute ${scope} --for ${query ? "5h" : "9h"}`);
+    const { mute } = await rowOf("cron");
+    await click("Extend mute now");
+    await has(/Done|Not done/, dialog);
+    assert.match(await dialog.getByRole("status").innerText(), /Not done: .* has muted it until .* CES?T/);
+    assert.deepEqual((await rowOf("cron")).mute, mute);
+  }
+});
+
+await step(page, "a button stays the same when its neighbour goes", async () => {
+  await publish([{ kind: "join", group: "waiting", candidate: "b", incarnation: "1", components: ["web"] }]);
+  await journald("mute waiting/web --for 1h");
+  await page.goto("/?group=waiting&component=web");
+  await page.getByRole("button", { name: "Forget waiting/web" }).focus();
+  await journald("unmute waiting/web");
+  await page.getByRole("button", { name: "Unmute waiting/web" }).waitFor({ state: "detached" });
+  assert.equal(await page.evaluate(() => document.activeElement.ariaLabel), "Forget waiting/web");
+});
+
+await step(page, "an approver sees the warnings first", async () => {
+  await publish([{ kind: "join", group: "guarded", candidate: "b", incarnation: "1", components: ["web"] }]);
+  await page.goto("/?group=guarded&component=web");
+  await dryRun("Forget guarded/web");
+  await click("Ask for approval");
+  await has(/^Record \d+ needs the approval .* CES?T\.$/, dialog);
+  await click("Close");
+  const [{ sequence }] = (await read("/v1/approvals")).approvals;
+  await dryRun("Approve record " + sequence, "bob");
+  await has("guarded/web may be alive, with b standing by", dialog);
+  await has(`journald approve ${sequence} --reason retired --actor bob`, dialog);
+  assert.equal((await read("/v1/approvals")).approvals.length, 1);
+  await click("Approve now");
+  await has("Done", dialog);
+  assert.deepEqual((await read("/v1/approvals")).approvals, []);
+});
+
+await step(page, "a leader without signs of life has the time at which it was last heard", async () => {
+  await publish(["grant", "confirm"].map((kind) =>
+    ({ kind, group: "unheard", component: "web", candidate: "a", session: "1", ...(kind === "confirm" && { address: "a:80" }) })));
+  await until(async () => (await journald("get leaders unheard")).includes("(last heard "));
+  await page.goto("/?group=unheard");
+  await has(/^Last heard .* CES?T$/, page.getByRole("row", { name: /^web/ }));
+});
+
+await step(page, "the help explains each state of the overview", async () => {
+  await page.goto("/?view=help");
+  for (const state of ["led", "down", "unknown", "not-wanted"]) await page.getByRole("rowheader", { name: state, exact: true }).waitFor();
+});
+
 await step(page, "a dry run says that it waits", async () => {
   await page.goto("/?group=shop&component=steady");
   await page.route(/dryRun=true/, () => {}, { times: 1 });
@@ -160,6 +215,14 @@ await step(page, "the page takes the times that it prints", async () => {
   await click("Go to time");
   await has("This is the past");
   assert.equal(Date.parse(new URL(page.url()).searchParams.get("at")), Math.floor(Date.parse(moved.since) / 1000) * 1000);
+
+  await page.goto("/?at=2001-01-01T00:00:00Z");
+  const [began] = (await page.getByText("before the first record").innerText()).match(/\S+Z$/);
+  await page.fill("#at", began);
+  await click("Go to time");
+  assert.equal(new URL(page.url()).searchParams.get("at"), began);
+  assert.deepEqual(await page.evaluate(async () => ["2025-01-04T10:00:00.000123456Z", "2025-01-04 11:00:00,123456"]
+    .map((await import("/assets/time.js")).parseMoment)), ["2025-01-04T10:00:00.000123456Z", "2025-01-04T10:00:00.123456Z"]);
 
   // The clocks of Berlin were put back between the first two.
   const times = ["2025-10-26T00:30:00Z", "2025-10-26T01:30:00Z", "2025-09-04T22:33:50Z", "2024-02-29T23:00:00Z"];
@@ -186,6 +249,13 @@ await step(page, "a range takes sequences", async () => {
     await page.waitForURL(/to=/);
     const range = ["from", "to"].map((name) => Date.parse(new URL(page.url()).searchParams.get(name)));
     assert.deepEqual(range, [first.since, moved.since].map(Date.parse));
+  }
+});
+
+await step(page, "a report ends at the sequence that the page shows", async () => {
+  for (const sequence of [1, moved.epoch]) { // Date.parse takes these for a month or a year
+    await page.goto("/?view=report&at=seq:" + sequence);
+    assert.match(await page.locator(".command code").innerText(), new RegExp(`--to seq:${sequence} `));
   }
 });
 

@@ -21,6 +21,8 @@ groups:
   - {name: managed, policy: {election: managed, lease: {duration: 6s, renewEvery: 1s}}}
   - {name: locks, policy: {lease: {duration: 6s, renewEvery: 1s}, health: {staleAfter: 1h}}}
   - {name: silent, policy: {lease: {duration: 6s, renewEvery: 1s}, leaderlessAfter: 5s, health: {staleAfter: 10s}}}
+  - {name: guarded, policy: {approvals: {orders: [withdraw], within: 1h}}}
+  - {name: unheard, policy: {health: {staleAfter: 1s}}}
 `)
 	runScript(t, "states.mjs", program.Start(t, "--data", h.imported(), "--config", config).URL(), program.Command(t.Context()).Path)
 }
