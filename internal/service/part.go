@@ -172,8 +172,9 @@ func (s *Service) concernsComponents(p *Part, e *journal.Event) (concerns bool) 
 	return concerns
 }
 
-// maxSubjectFilters is the number of groups up to which NATS selects a reader's records.
-const maxSubjectFilters = 256
+// NATS selects the records of a reader who has a few groups of any size, or up to
+// maxSubjectFilters groups with maxFilteredComponents together. For more it is slower than reading all.
+const maxSubjectFilters, maxFilteredComponents = 256, 2048
 
 // subjectsToRead returns subjects that have all records of a filter and a part, and
 // possibly others.
@@ -186,8 +187,14 @@ func (s *Service) subjectsToRead(ctx context.Context, f RecordFilter) ([]string,
 		return nil, err
 	}
 	var groups []string
-	s.opts.Projector.Read(func(v *view.View) { groups = part.Groups(v) })
-	if len(groups) > maxSubjectFilters {
+	components := 0
+	s.opts.Projector.Read(func(v *view.View) {
+		groups = part.Groups(v)
+		for _, name := range groups {
+			components += len(v.Group(name).Components)
+		}
+	})
+	if len(groups) > maxSubjectFilters || (len(groups) >= records.MaxWideFilters && components > maxFilteredComponents) {
 		return f.subjects(), nil
 	}
 	subjects := []string{records.Takeovers()}

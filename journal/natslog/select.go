@@ -46,6 +46,9 @@ func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.
 }
 
 func (l *Log) selectInStream(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
+	if n := len(selection.Subjects); n > 1 && n <= MaxMergedFilters {
+		return l.selectMerged(ctx, selection, fn)
+	}
 	config := consumerConfigFrom(max(selection.From, 1), selection.Subjects...)
 	if !selection.Since.IsZero() {
 		config.DeliverPolicy = jetstream.DeliverByStartTimePolicy

@@ -28,6 +28,9 @@ type Query struct {
 	Floor, Ceiling uint64
 }
 
+// MaxWideFilters is the number of filters up to which a query is fast however many subjects they match.
+const MaxWideFilters = natslog.MaxMergedFilters
+
 // Reader reads records from the journal.
 type Reader struct{ log *natslog.Log }
 
