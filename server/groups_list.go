@@ -128,7 +128,7 @@ func (s *Server) listGroups(
 	reader *history.Moment, scope groupsScope,
 ) (page api.Groups, notFound *api.Error) {
 	page = api.Groups{AsOf: reader.AsOf, Groups: []api.GroupRow{}}
-	reader.Read(func(v *view.View, now time.Time, live view.Liveness) {
+	reader.ReadSome(func(v *view.View, now time.Time, live view.Liveness, open func(*view.Group)) {
 		page.Sequence = v.Sequence()
 		l := &groupsPageBuilder{
 			part:           scope.part,
@@ -138,22 +138,24 @@ func (s *Server) listGroups(
 			page:           &page,
 			rowsLeft:       maxPageRows,
 			withEnded:      scope.withEnded,
+			open:           open,
 		}
 		if scope.group == "" {
 			l.addAllGroups(v, scope)
 			return
 		}
 		var g *view.Group
-		switch g, notFound = scope.part.Find(v, scope.group, scope.component); {
-		case notFound != nil:
-		case scope.component == "":
-			l.addGroup(g, scope.cursor)
-		default:
-			row := groupRow(g, now)
-			row.Components = append(row.Components,
-				componentRow(g, g.Components[scope.component], now, live))
-			page.Groups = append(page.Groups, row)
+		if g, notFound = scope.part.Find(v, scope.group, scope.component); notFound != nil {
+			return
 		}
+		open(g)
+		if scope.component == "" {
+			l.addGroup(g, scope.cursor)
+			return
+		}
+		row := groupRow(g, now)
+		row.Components = append(row.Components, componentRow(g, g.Components[scope.component], now, live))
+		page.Groups = append(page.Groups, row)
 	})
 	return page, notFound
 }
@@ -167,6 +169,7 @@ type groupsPageBuilder struct {
 	page           *api.Groups
 	rowsLeft       int
 	withEnded      bool
+	open           func(*view.Group) // see [history.Moment.ReadSome]
 }
 
 // addAllGroups adds groups from the cursor on until the page is full. Only the
@@ -182,6 +185,7 @@ func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
 	after := scope.cursor
 	for i, name := range names[first:] {
 		g := v.Group(name)
+		l.open(g)
 		if i == scope.limit || (i > 0 && rowCount(g) > l.rowsLeft) {
 			l.page.Next = groupsPosition{group: names[first+i-1]}.cursor()
 			return

@@ -91,7 +91,7 @@ func (d *pageData) LinkWithParameter(name, value string) string {
 
 // fillPageTables fills d for the screen that the query selects.
 func (s *Server) fillPageTables(r *http.Request, reader *history.Moment, scope groupsScope, d *pageData) error {
-	reader.Read(func(v *view.View, _ time.Time, _ view.Liveness) { d.Sequence = v.Sequence() })
+	reader.ReadSome(func(v *view.View, _ time.Time, _ view.Liveness, _ func(*view.Group)) { d.Sequence = v.Sequence() })
 	switch {
 	case d.Query.Has("record"):
 		return s.fillRecordPage(r, d)

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Hindsight has the facts about a past moment that were recorded after it: that
+// Hindsight has the facts about a group at a past moment that were recorded after it: that
 // a leader had stopped, that another one had begun, or that none was known.
 type Hindsight struct {
-	interruptions map[string][]Interruption
-	components    map[[2]string]pastComponent // by group and name
+	interruptions []Interruption // those that were open
+	components    map[string]pastComponent
 }
 
 // pastComponent is the state of a component at the moment.
@@ -22,15 +22,21 @@ type pastComponent struct {
 	interruptions []Interruption
 }
 
-// Hindsight returns the corrections for the view of a past moment, which has the
+// Hindsight returns the corrections for a group in the view of a past moment, which has the
 // records up to a sequence. It covers the terms that this view remembers.
-func (v *View) Hindsight(sequence uint64, at time.Time) *Hindsight {
-	h := &Hindsight{interruptions: v.InterruptionsAt(at), components: map[[2]string]pastComponent{}}
-	for _, g := range v.groups {
-		for _, c := range g.Components {
-			if p := c.lookBack(sequence, at); p.terms != nil || p.interruptions != nil {
-				h.components[[2]string{g.Name, c.Name}] = p
-			}
+func (v *View) Hindsight(group string, sequence uint64, at time.Time) *Hindsight {
+	h, g := &Hindsight{components: map[string]pastComponent{}}, v.groups[group]
+	if g == nil {
+		return h
+	}
+	for _, i := range slices.Concat(g.Interruptions, g.Unobserved) {
+		if i.overlaps(Period{Since: at, Until: at}) {
+			h.interruptions = append(h.interruptions, Interruption{Observer: i.Observer, Since: i.Since})
+		}
+	}
+	for _, c := range g.Components {
+		if p := c.lookBack(sequence, at); p.terms != nil || p.interruptions != nil {
+			h.components[c.Name] = p
 		}
 	}
 	return h
@@ -84,16 +90,21 @@ func (c *Component) copyTerms() (terms []Session) {
 	return terms
 }
 
-// Correct temporarily applies the hindsight to the view of its moment. The
+// Correct temporarily applies the hindsight to the group of its moment. The
 // caller must call undo before the next Apply or Hash.
-func (v *View) Correct(h *Hindsight) (undo func()) {
-	undos := []func(){v.OverrideObserverInterruptions(h.interruptions)}
-	for key, past := range h.components {
-		if g := v.groups[key[0]]; g != nil && g.Components[key[1]] != nil {
-			undos = append(undos, g.correct(g.Components[key[1]], past))
+func (g *Group) Correct(h *Hindsight) (undo func()) {
+	unobserved := g.Unobserved
+	if h.interruptions != nil {
+		g.Unobserved = h.interruptions
+	}
+	var undos []func()
+	for name, past := range h.components {
+		if c := g.Components[name]; c != nil {
+			undos = append(undos, g.correct(c, past))
 		}
 	}
 	return func() {
+		g.Unobserved = unobserved
 		for _, undo := range undos {
 			undo()
 		}

@@ -229,39 +229,6 @@ func (g *Group) lastUnobservedTime(c *Component) (until time.Time) {
 	return until
 }
 
-// InterruptionsAt returns the interruptions that were open at a time, by group.
-// The view of that time may lack them: journald records its own downtime only
-// afterwards.
-func (v *View) InterruptionsAt(at time.Time) map[string][]Interruption {
-	open := map[string][]Interruption{}
-	for name, g := range v.groups {
-		for _, i := range slices.Concat(g.Interruptions, g.Unobserved) {
-			if i.overlaps(Period{Since: at, Until: at}) {
-				open[name] = append(open[name], Interruption{Observer: i.Observer, Since: i.Since})
-			}
-		}
-	}
-	return open
-}
-
-// OverrideObserverInterruptions temporarily replaces the ongoing interruptions
-// of a historical view with those that [View.InterruptionsAt] found in a later
-// one. The caller must call undo before the next Apply or Hash.
-func (v *View) OverrideObserverInterruptions(open map[string][]Interruption) (undo func()) {
-	original := map[*Group][]Interruption{}
-	for name, interruptions := range open {
-		if g := v.groups[name]; g != nil {
-			original[g] = g.Unobserved
-			g.Unobserved = interruptions
-		}
-	}
-	return func() {
-		for g, interruptions := range original {
-			g.Unobserved = interruptions
-		}
-	}
-}
-
 // LastSilence returns the start of the newest silence of a leader that began within a period, or zero.
 func (c *Component) LastSilence(p Period) time.Time {
 	for _, i := range slices.Backward(c.handoverState().Interruptions) {

@@ -91,14 +91,19 @@ func (s *Service) Timelines() *history.Timelines { return s.timelines }
 // stopped, or that an election could not be observed, is recorded only afterwards. The correction
 // is undone after each read, because the view is shared.
 func (s *Service) withHindsight(reader *history.Moment) *history.Moment {
-	var hindsight *view.Hindsight
-	s.opts.Projector.Read(func(v *view.View) { hindsight = v.Hindsight(reader.NewestRecord, reader.AsOf) })
-
-	readRecorded := reader.Read
+	known := map[string]*view.Hindsight{} // by group, so that all reads of a request agree; the view's lock guards it
+	reader.Recorded = reader.Read
+	reader.Correct = func(g *view.Group) (undo func()) {
+		if known[g.Name] == nil {
+			s.opts.Projector.Read(func(v *view.View) { known[g.Name] = v.Hindsight(g.Name, reader.NewestRecord, reader.AsOf) })
+		}
+		return g.Correct(known[g.Name])
+	}
 	reader.Read = func(read func(*view.View, time.Time, view.Liveness)) {
-		readRecorded(func(v *view.View, now time.Time, live view.Liveness) {
-			undo := v.Correct(hindsight)
-			defer undo()
+		reader.ReadSome(func(v *view.View, now time.Time, live view.Liveness, open func(*view.Group)) {
+			for _, g := range v.Groups() {
+				open(g)
+			}
 			read(v, now, live)
 		})
 	}
