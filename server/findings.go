@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"math"
 	"net/http"
 	"net/url"
 	"time"
@@ -23,13 +24,18 @@ const maxWarnings = 100
 
 // getFindings serves GET /v1/findings: what needs a look, the worst first.
 func (s *Server) getFindings(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "at")
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "at", "all")
 	if err != nil {
 		return err
 	}
 	scope, err := parseGroupsScope(query)
 	if err != nil {
 		return err
+	}
+	if all, err := parseBool(query, "all"); err != nil {
+		return err
+	} else if all {
+		scope.limit = math.MaxInt
 	}
 	scope.part = service.PartOf(r.Context())
 	reader, err := s.requestedView(r.Context(), scope.group, query)
@@ -97,6 +103,7 @@ func (s *Server) orderWarnings(ctx context.Context, e *journal.Event) (warnings 
 func (s *Server) eachWholeGroup(reader *history.Moment, scope groupsScope, use func(*api.GroupRow)) (err error) {
 	var whole *api.GroupRow
 	scope.cursor, scope.limit = groupsPosition{}, maxPageRows
+	scope.candidates.which = api.LivingCandidates // no finding is about another
 	for hasMore := true; hasMore && err == nil; {
 		page, notFound := s.listGroups(reader, scope)
 		if notFound != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/internal/service"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -36,7 +37,7 @@ const (
 //	page 2: group c (all candidates, the first components)
 //	page 3: group c (the remaining components), group d
 func (s *Server) getGroups(w http.ResponseWriter, r *http.Request) error {
-	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "cursor", "at", "ended")
+	query, err := parseQuery(r.URL.RawQuery, "group", "component", "limit", "cursor", "at", "ended", "candidates", "departed")
 	if err != nil {
 		return err
 	}
@@ -65,6 +66,46 @@ type groupsScope struct {
 	cursor           groupsPosition
 	limit            int  // number of groups
 	withEnded        bool // also the elections that have ended
+	candidates       candidateFilter
+}
+
+// candidateFilter selects the candidates of a list. The zero value selects all.
+type candidateFilter struct {
+	which    string // one of [api.AllCandidates] and the following
+	departed string // in lower case: with the living, also the departed whose name or host contains it
+}
+
+func parseCandidateFilter(query url.Values) (candidateFilter, error) {
+	f := candidateFilter{which: query.Get("candidates"), departed: strings.ToLower(query.Get("departed"))}
+	switch {
+	case !slices.Contains([]string{"", api.AllCandidates, api.LivingCandidates, api.NoCandidates}, f.which):
+		return f, api.BadQuery("candidates", "is not all, living or none")
+	case f.departed != "" && f.which != api.LivingCandidates:
+		return f, api.BadQuery("departed", "requires candidates=living")
+	}
+	return f, nil
+}
+
+// names returns the selected candidates of a group in no order.
+func (f candidateFilter) names(g *view.Group) (names []string) {
+	if f.which == api.NoCandidates {
+		return nil
+	}
+	for name, k := range g.Candidates {
+		if !f.omitsAsDeparted(g, k) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// omitsAsDeparted agrees with [api.CandidateRow.HasDeparted].
+func (f candidateFilter) omitsAsDeparted(g *view.Group, k *view.Candidate) bool {
+	if f.which != api.LivingCandidates || k.IsMember() || k.Excluded || len(g.LedBy(k.Name)) > 0 {
+		return false
+	}
+	matches := func(text string) bool { return strings.Contains(strings.ToLower(text), f.departed) }
+	return f.departed == "" || (!matches(k.Name) && !matches(k.Labels[journal.HostLabel]))
 }
 
 func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
@@ -73,6 +114,9 @@ func parseGroupsScope(query url.Values) (scope groupsScope, err error) {
 		return scope, api.BadQuery("component", "requires group")
 	}
 	if scope.withEnded, err = parseBool(query, "ended"); err != nil {
+		return scope, err
+	}
+	if scope.candidates, err = parseCandidateFilter(query); err != nil {
 		return scope, err
 	}
 	if scope.limit, err = parseLimit(query); err != nil {
@@ -138,6 +182,7 @@ func (s *Server) listGroups(
 			page:           &page,
 			rowsLeft:       maxPageRows,
 			withEnded:      scope.withEnded,
+			candidates:     scope.candidates,
 			open:           open,
 		}
 		if scope.group == "" {
@@ -169,6 +214,7 @@ type groupsPageBuilder struct {
 	page           *api.Groups
 	rowsLeft       int
 	withEnded      bool
+	candidates     candidateFilter
 	open           func(*view.Group) // see [history.Moment.ReadSome]
 }
 
@@ -186,7 +232,7 @@ func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
 	for i, name := range names[first:] {
 		g := v.Group(name)
 		l.open(g)
-		if i == scope.limit || (i > 0 && rowCount(g) > l.rowsLeft) {
+		if i == scope.limit || (i > 0 && l.rowCount(g) > l.rowsLeft) {
 			l.page.Next = groupsPosition{group: names[first+i-1]}.cursor()
 			return
 		}
@@ -202,10 +248,23 @@ func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
 }
 
 // rowCount returns the number of rows that a group takes on a page.
-func rowCount(g *view.Group) int {
+func (l *groupsPageBuilder) rowCount(g *view.Group) int {
 	n := len(g.Components)
-	for _, candidate := range g.Candidates {
-		n += candidateRowCount(g, candidate)
+	for _, name := range l.candidates.names(g) {
+		n += candidateRowCount(g, g.Candidates[name])
+	}
+	return n
+}
+
+// countDeparted returns the number of candidates that the reader may see, and that are left out as departed.
+func (l *groupsPageBuilder) countDeparted(g *view.Group) (n int) {
+	if l.candidates.which != api.LivingCandidates {
+		return 0
+	}
+	for name, k := range g.Candidates {
+		if l.candidates.omitsAsDeparted(g, k) && l.part.HasCandidate(g, name) {
+			n++
+		}
 	}
 	return n
 }
@@ -218,8 +277,8 @@ func candidateRowCount(g *view.Group, candidate *view.Candidate) int {
 // all fit, it sets the cursor of the next page.
 func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 	row := groupRow(g, l.now)
-	if !after.groupHasMoreRows {
-		row.Alerts = g.OpenAlerts(nil, l.now, l.liveness) // only on the group's first page
+	if !after.groupHasMoreRows { // only on the group's first page
+		row.Alerts, row.Departed = g.OpenAlerts(nil, l.now, l.liveness), l.countDeparted(g)
 	}
 
 	end := groupsPosition{
@@ -237,7 +296,9 @@ func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 // addCandidates adds the candidates that follow end, and advances end past
 // them. It returns false if some did not fit.
 func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
-	for _, name := range namesAfter(slices.Sorted(maps.Keys(g.Candidates)), end.candidate) {
+	names := l.candidates.names(g)
+	slices.Sort(names)
+	for _, name := range namesAfter(names, end.candidate) {
 		if !l.part.HasCandidate(g, name) {
 			continue
 		}

@@ -109,6 +109,9 @@ func (s *Server) fillPageTables(r *http.Request, reader *history.Moment, scope g
 func (s *Server) fillOverviewPage(reader *history.Moment, scope groupsScope, d *pageData) (err error) {
 	f := newRowFilter(d.Query)
 	f.places = map[componentKey]int{}
+	if len(f.words) == 0 {
+		scope.candidates.which = api.LivingCandidates
+	}
 	var list findings.List
 	for {
 		page, notFound := s.listGroups(reader, scope)
@@ -149,10 +152,11 @@ func (d *pageData) addGroup(g api.GroupRow, f rowFilter) {
 			d.Rows = append(d.Rows, row)
 		}
 	}
+	if f.isEmpty() {
+		d.Departed += g.Departed
+	}
 	for _, candidate := range g.Candidates {
-		if f.isEmpty() && candidate.HasDeparted() {
-			d.Departed++
-		} else if f.state == "" && f.matches(candidate.Group+"/"+candidate.Name+" "+candidate.Address) {
+		if f.state == "" && f.matches(candidate.Group+"/"+candidate.Name+" "+candidate.Address) {
 			d.Candidates = append(d.Candidates, candidate)
 		}
 	}

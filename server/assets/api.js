@@ -52,7 +52,7 @@
  * @property {number} [failures]
  * @property {string[]} [remarks]
  */
-/** @typedef {{name: string, paused?: boolean, pausedTill?: string, mute?: Mute, candidates: Candidate[], components: Row[], alerts?: Alert[]}} Group */
+/** @typedef {{name: string, paused?: boolean, pausedTill?: string, mute?: Mute, candidates: Candidate[], departed?: number, components: Row[], alerts?: Alert[]}} Group */
 /** @typedef {{sequence: number, asOf?: string, groups: Group[], next?: string}} Groups */
 /**
  * @typedef {object} Term
@@ -232,7 +232,7 @@ export const componentPath = (group, component) =>
 /**
  * Reads all groups, or one. A group that continues on the next page of the
  * answer is one group here.
- * @param {{at?: string, group?: string, component?: string}} scope
+ * @param {{at?: string, group?: string, component?: string, candidates: "all" | "living" | "none"}} scope
  * @param {AbortSignal} signal
  * @param {(groups: Map<string, Group>) => void} [onPage] gets what is read so far, after each page but the last
  */

@@ -56,7 +56,7 @@ function send({ kind, group, component, candidate, session, sequence, input, id 
  * @param {AbortSignal} signal
  */
 async function ledBy({ group, candidate }, signal) {
-  const rows = (await readGroups({ group }, signal)).groups.get(group)?.components ?? [];
+  const rows = (await readGroups({ group, candidates: "none" }, signal)).groups.get(group)?.components ?? [];
   return rows.filter((row) => row.candidate === candidate).map((row) => row.component);
 }
 
@@ -65,7 +65,7 @@ async function ledBy({ group, candidate }, signal) {
  * @param {AbortSignal} signal
  */
 const isExcluded = async ({ group, candidate }, signal) =>
-  (await readGroups({ group }, signal)).groups.get(group)?.candidates.some((k) => k.name === candidate && k.excluded);
+  (await readGroups({ group, candidates: "living" }, signal)).groups.get(group)?.candidates.some((k) => k.name === candidate && k.excluded);
 
 /**
  * Throws if the step would shorten a mute. A mute replaces the one before it,

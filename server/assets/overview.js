@@ -68,7 +68,7 @@ export class Overview {
       const { more, limit, section = "" } = control.dataset;
       if (more) this.limits.set(more, 5 * Number(limit));
       else this.opened.set(section, !control.closest("details")?.open);
-      this.render();
+      this.filter();
     }, { signal: host.signal });
   }
 
@@ -112,40 +112,60 @@ export class Overview {
     this.at = at;
     this.approvals = approvals;
     this.mayOrder = may;
-    this.render();
+    this.filter(); // a search may have begun meanwhile
     return sequence;
   }
 
   async readAll() {
-    const { groups, sequence } = await readGroups({ at: place().at, group: this.only }, this.host.signal, (begun) => {
+    const scope = { at: place().at, group: this.only, candidates: this.shownCandidates(this.only) };
+    const { groups, sequence } = await readGroups(scope, this.host.signal, (begun) => {
       if (this.groups) return;
       this.groups = begun;
       this.render();
     });
+    const opened = place().q ? [] : this.lackingDeparted(groups);
+    await this.readChanged(opened.map((group) => ({ group })), groups);
     this.groups = groups;
     this.isComplete = true;
     return sequence;
   }
 
+  /**
+   * Returns which candidates to read. Departed ones are shown only by a search, or if their section is open.
+   * @param {string} [group]
+   */
+  shownCandidates(group) {
+    return place().q || this.opened.get(`departed candidates ${group}`) ? "all" : "living";
+  }
+
+  /** Returns the names of the groups whose departed candidates are to be shown, and have not been read. */
+  lackingDeparted(groups = this.groups) {
+    return [...groups?.values() ?? []].filter((group) => group.departed && this.shownCandidates(group.name) === "all").map((group) => group.name);
+  }
+
   /** @param {{group: string, component?: string}[]} scopes */
-  async readChanged(scopes) {
+  async readChanged(scopes, into = this.groups) {
     const sequences = await Promise.all(scopes.map(async (scope) => {
       try {
-        const { groups, sequence } = await readGroups(scope, this.host.signal);
+        const { groups, sequence } = await readGroups({ ...scope, at: place().at, candidates: this.shownCandidates(scope.group) }, this.host.signal);
         for (const group of groups.values()) {
-          if (scope.component) replaceRow(this.groups?.get(group.name)?.components ?? [], group.components[0]);
-          else this.groups?.set(group.name, group);
+          if (scope.component) replaceRow(into?.get(group.name)?.components ?? [], group.components[0]);
+          else into?.set(group.name, group);
         }
         return sequence;
       } catch (err) {
-        if (err instanceof Refusal && err.status === 404) return 0; // the record had no effect
-        throw err;
+        if (!(err instanceof Refusal) || err.status !== 404) throw err;
+        if (!scope.component) into?.delete(scope.group);
+        return 0; // the record had no effect, or the group is forgotten
       }
     }));
     return Math.max(0, ...sequences);
   }
 
   filter() {
+    const lacking = this.lackingDeparted();
+    for (const group of lacking) this.changes.add(group);
+    if (lacking.length) this.host.refresh();
     this.render();
   }
 
@@ -211,7 +231,7 @@ export class Overview {
    * @param {boolean} isOpen
    */
   group({ group, rows, candidates }, isOpen) {
-    const { at } = place();
+    const { at, q, state } = place();
     const open = this.opened.get(group.name) ?? isOpen;
     const leaderless = rows.filter(isLeaderless).length;
     const idle = rows.filter((row) => row.availability === "not-wanted").length;
@@ -232,7 +252,7 @@ export class Overview {
           this.blocks.bodies(`${group.name} ${at}`, first.map((row) => withRemarks(row, this.findingsAbout)), (row) => componentRow(row, at))),
         more,
         this.candidates(group.name, candidates.filter((k) => !hasDeparted(k)), "candidate"),
-        this.candidates(group.name, candidates.filter(hasDeparted), "departed candidate"),
+        this.candidates(group.name, candidates.filter(hasDeparted), "departed candidate", q || state ? 0 : group.departed),
       ]);
   }
 
@@ -240,16 +260,17 @@ export class Overview {
    * @param {string} group
    * @param {import("./api.js").Candidate[]} all
    * @param {string} kind
+   * @param {number} [unread] the number of further ones
    */
-  candidates(group, all, kind) {
-    if (!all.length) return false;
+  candidates(group, all, kind, unread = 0) {
+    if (!all.length && !unread) return false;
     const key = `${kind}s ${group}`;
-    const areLiving = !all.some(hasDeparted);
+    const areLiving = !unread && !all.some(hasDeparted);
     const open = this.opened.get(key) ?? (areLiving && Boolean(this.only));
     const [first, more] = this.limited(key, all, 100);
     const troubled = all.filter((k) => k.health === "fail" || k.remarks).length;
     return h("details", { "data-key": key, class: "inner", open },
-      h("summary", { "data-section": key }, plural(all.length, kind),
+      h("summary", { "data-section": key }, plural(all.length + unread, kind),
         areLiving && troubled > 0 && h("span", { class: "counts wait" }, `${troubled} with remarks`)),
       open && [table(["Candidate", "Health", "Leads", "Remarks", ...(this.mayOrder ? ["Orders"] : [])], first.map((k) => [
         k.name, holder(k.name), [badge(k.health), k.failures && h("small", {}, ` (${k.failures} failed)`)],

@@ -118,7 +118,7 @@ function viewKey() {
  */
 async function timeOf(at, signal) {
   if (!at) return 0;
-  return (/^\d{4}-/.test(at) && Date.parse(at)) || Date.parse((await get("/v1/groups", { at, limit: 1 }, signal)).asOf);
+  return (/^\d{4}-/.test(at) && Date.parse(at)) || Date.parse((await get("/v1/groups", { at, limit: 1, candidates: "none" }, signal)).asOf);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Package findings judges what needs a look, and what an operator should know before an order, for the command line and the page alike.
 //
-// It reads the rows of the API and not the view, since `check` runs outside the server.
+// It reads the rows of the API and not the view, so that a finding agrees with the lists.
 package findings
 
 import (
@@ -37,6 +37,10 @@ type List struct {
 
 	// Muted has each mute, under the name Muted, and the findings that it holds back. They need no look.
 	Muted []Finding `json:"muted,omitempty"`
+
+	// Components is the number of those that were judged, and Led of those with a confirmed leader.
+	Components int `json:"components,omitzero"`
+	Led        int `json:"led,omitzero"`
 }
 
 // MuteName is the name under which [List.Muted] has a mute itself.

@@ -18,7 +18,7 @@ type judge struct {
 	muted map[string]bool // by component, and "" for the group itself
 }
 
-// AddGroup adds the findings of a group, whose row must have all candidates of its components. Each alert
+// AddGroup adds the findings of a group, whose row must have all living candidates of its components. Each alert
 // stands with its present text. The other findings are warnings, and give way to their alert once that is due.
 func (l *List) AddGroup(g *api.GroupRow) {
 	j := judge{l, g, map[string]bool{}}
@@ -32,6 +32,9 @@ func (l *List) AddGroup(g *api.GroupRow) {
 	}
 	for i := range g.Components {
 		c := &g.Components[i]
+		if l.Components++; c.IsLed() {
+			l.Led++
+		}
 		j.addAlerts(c.Component, c.Alerts, c.Availability)
 		if c.Ended {
 			continue

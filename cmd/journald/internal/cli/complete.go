@@ -35,7 +35,7 @@ func (r *Remote) ComponentNames(
 		group = "" // the group's name is still incomplete, so fetch all groups
 	}
 
-	for _, g := range r.knownGroups(ctx, group) {
+	for _, g := range r.knownGroups(ctx, group, api.NoCandidates) {
 		if includeGroup(g.Name) && strings.HasPrefix(g.Name, prefix) {
 			names = append(names, g.Name)
 		}
@@ -72,7 +72,7 @@ func CompleteFlag(c *cobra.Command, flag string, complete Completion) {
 // GroupNames returns the groups with a prefix, for completion in a shell.
 func (r *Remote) GroupNames(ctx context.Context, prefix string) []string {
 	var names []string
-	for _, g := range r.knownGroups(ctx, AnyGroup) {
+	for _, g := range r.knownGroups(ctx, AnyGroup, api.NoCandidates) {
 		if strings.HasPrefix(g.Name, prefix) {
 			names = append(names, g.Name)
 		}
@@ -80,7 +80,7 @@ func (r *Remote) GroupNames(ctx context.Context, prefix string) []string {
 	return names
 }
 
-// CandidateNames returns the candidates of a group with a prefix, for
+// CandidateNames returns the living candidates of a group with a prefix, for
 // completion in a shell. If there is a component, it returns only those that
 // may lead it.
 func (r *Remote) CandidateNames(
@@ -89,7 +89,7 @@ func (r *Remote) CandidateNames(
 	include func(*api.CandidateRow) bool,
 ) []string {
 	var names []string
-	for _, g := range r.knownGroups(ctx, group) {
+	for _, g := range r.knownGroups(ctx, group, api.LivingCandidates) {
 		for i := range g.Candidates {
 			k := &g.Candidates[i]
 			mayLead := component == "" || slices.Contains(k.Components, component)
@@ -103,11 +103,11 @@ func (r *Remote) CandidateNames(
 
 // knownGroups returns all groups from the server, or only the named one. If the
 // server does not answer in time, it returns none.
-func (r *Remote) knownGroups(ctx context.Context, group string) []api.GroupRow {
+func (r *Remote) knownGroups(ctx context.Context, group, candidates string) []api.GroupRow {
 	ctx, cancel := context.WithTimeout(ctx, CompletionTimeout)
 	defer cancel()
 	g := &GroupReader{Remote: r}
-	groups, err := g.Groups(ctx, group)
+	groups, err := g.Groups(ctx, group, candidates)
 	if err != nil {
 		return nil
 	}

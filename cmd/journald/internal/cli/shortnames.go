@@ -81,7 +81,7 @@ var errAmbiguous = errors.New("write more of the name")
 // have ended count only if no other fits. Without any, it returns the error that
 // the short name has caused.
 func (r *Remote) fullName(ctx context.Context, short string, cause error) (string, error) {
-	groups, err := (&GroupReader{Remote: r, Ended: true}).Groups(ctx, AnyGroup)
+	groups, err := (&GroupReader{Remote: r, Ended: true}).Groups(ctx, AnyGroup, api.NoCandidates)
 	if _, isRefused := errors.AsType[*Problem](err); err != nil && (!isRefused || isUnavailable(err)) {
 		return "", err
 	}

@@ -136,7 +136,7 @@ func (d *drainCommand) printSteps(out *cli.Printer) error {
 
 // groupsOf returns the groups that have the candidate, or one on the host, with only those and the components that they lead.
 func (d *drainCommand) groupsOf(ctx context.Context, candidate string) (found []api.GroupRow, err error) {
-	groups, err := (&cli.GroupReader{Remote: d.Remote}).Groups(ctx, d.group)
+	groups, err := (&cli.GroupReader{Remote: d.Remote}).GroupsWithDeparted(ctx, d.group, cmp.Or(d.host, candidate)) // they may return
 	var names, hosts []string
 	for _, g := range groups {
 		isChosen := map[string]bool{cmp.Or(d.host, candidate): true} // a leader need not have joined

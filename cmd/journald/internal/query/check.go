@@ -157,27 +157,22 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 		return nil, err
 	}
 	report, list := &CheckReport{}, &findings.List{}
-	list.AddOwn(concerns...)
 	if i := slices.IndexFunc(concerns, func(c api.Concern) bool { return c.Name == api.UpgradeCheck }); i >= 0 {
 		report.Upgrade = concerns[i].Detail
 	}
 
-	groups, err := (&cli.GroupReader{Remote: k.Remote}).Groups(ctx, group)
+	query := cli.FilterQuery(group, cli.AnyComponent, cli.AnyKind)
+	query.Set("all", "true")
+	err = k.Get(ctx, "/v1/findings?"+query.Encode(), list)
 	if err != nil && !slices.ContainsFunc(concerns, func(c api.Concern) bool { return c.Severity == api.Critical }) {
 		return nil, err
 	}
 	if err != nil { // the instance's own faults tell why it can't list the groups
-		groups, report.Concerns = nil, []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
+		list, report.Concerns = &findings.List{}, []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
 	}
-	for i := range groups {
-		list.AddGroup(&groups[i])
-		for j := range groups[i].Components {
-			report.Components++
-			if groups[i].Components[j].IsLed() {
-				report.Led++
-			}
-		}
-	}
+	report.Components, report.Led = list.Components, list.Led
+	list.Findings = slices.DeleteFunc(list.Findings, func(f findings.Finding) bool { return f.Group == "" }) // concerns has them
+	list.AddOwn(concerns...)
 	list.Sort()
 	for i := range list.Findings {
 		report.Concerns = append(report.Concerns, concernOf(&list.Findings[i]))

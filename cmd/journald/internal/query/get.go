@@ -319,7 +319,11 @@ func targetText(targets []api.TargetState) string {
 func (g *getCommand) listGroups(ctx context.Context, group, _ string) (*cli.Listing, error) {
 	reader, hidesEnded := g.GroupReader, (g.format == "table" || g.format == "wide") && group == "" && !g.Ended && !g.follow
 	reader.Ended = g.Ended || hidesEnded
-	groups, err := reader.Groups(ctx, group)
+	candidates := api.AllCandidates
+	if g.format == "table" || g.format == "wide" {
+		candidates = api.LivingCandidates
+	}
+	groups, err := reader.Groups(ctx, group, candidates)
 	if err != nil {
 		return nil, err
 	}
@@ -361,8 +365,7 @@ func groupColumns() []cli.Column[api.GroupRow] {
 			return strconv.Itoa(countConfirmed(r))
 		}},
 		{Header: "CANDIDATES", Cell: func(r *api.GroupRow) string {
-			living, _ := api.Living(r.Candidates)
-			return strconv.Itoa(len(living))
+			return strconv.Itoa(len(r.Candidates))
 		}},
 		{Header: "PAUSED", Cell: func(r *api.GroupRow) string { return cli.YesNo(r.Paused) }},
 		{Header: "ALERTS", Cell: func(r *api.GroupRow) string { return strconv.Itoa(countAlerts(r)) }},
@@ -393,13 +396,19 @@ func countAlerts(r *api.GroupRow) int {
 }
 
 func (g *getCommand) listCandidates(ctx context.Context, group, component string) (*cli.Listing, error) {
-	groups, err := g.Groups(ctx, group)
+	candidates, hidesDeparted := api.AllCandidates, (g.format == "table" || g.format == "wide") && !g.departed && !g.follow
+	if hidesDeparted && component == "" { // the server counts them only by group
+		candidates = api.LivingCandidates
+	}
+	groups, err := g.Groups(ctx, group, candidates)
 	if err != nil {
 		return nil, err
 	}
 
 	var rows []api.CandidateRow
+	departed := 0
 	for _, groupRow := range groups {
+		departed += groupRow.Departed
 		for _, k := range groupRow.Candidates {
 			takesPart := slices.Contains(k.Components, component) ||
 				slices.Contains(k.LedComponents, component)
@@ -417,8 +426,7 @@ func (g *getCommand) listCandidates(ctx context.Context, group, component string
 		}
 	}
 
-	departed := 0
-	if (g.format == "table" || g.format == "wide") && !g.departed && !g.follow {
+	if hidesDeparted && component != "" {
 		rows, departed = api.Living(rows)
 	}
 	l := cli.NewListing(rows, candidateColumns(), func(k *api.CandidateRow) string {
