@@ -80,7 +80,7 @@ type Options struct {
 	Logger    *slog.Logger
 
 	// SparingLog is Log with a Follow that needs less memory and more time. It
-	// serves the senders whose reads are limited. Optional.
+	// serves all reads on behalf of a sender. Optional.
 	SparingLog Log
 
 	// Size returns the size of the journal. The server calls it every

@@ -183,7 +183,7 @@ func (i *campaignInstance) Submit(ctx context.Context, events ...journal.Event) 
 }
 
 func (i *campaignInstance) Renew(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error) {
-	revision, err := i.service.opts.Alive.Renew(ctx, key, beat, revision)
+	revision, err := i.service.storeHeartbeat(ctx, key, beat, revision)
 	if _, isConflict := errors.AsType[*alive.Conflict](err); err == nil || isConflict {
 		return revision, err
 	}

@@ -41,7 +41,7 @@ func (s *Service) Renew(ctx context.Context, key alive.Key, request *api.Heartbe
 	}
 
 	beat := alive.Heartbeat{Incarnation: request.Incarnation, Lease: request.Lease, Run: request.Run}
-	revision, err := s.opts.Alive.Renew(ctx, key, beat, request.Revision)
+	revision, err := s.storeHeartbeat(ctx, key, beat, request.Revision)
 	if err != nil {
 		return nil, renewError(err)
 	}
@@ -53,6 +53,11 @@ func (s *Service) Renew(ctx context.Context, key alive.Key, request *api.Heartbe
 		renewed.CandidateState = &current
 	}
 	return &renewed, nil
+}
+
+func (s *Service) storeHeartbeat(ctx context.Context, key alive.Key, beat alive.Heartbeat, revision uint64) (uint64, error) {
+	defer s.rightOfWay.take()()
+	return s.opts.Alive.Renew(ctx, key, beat, revision)
 }
 
 // checkHeartbeat returns an error that lists all problems of a heartbeat.

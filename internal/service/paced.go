@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/history"
@@ -18,6 +19,8 @@ const leastReadBytes = 1 << 20
 // pacedJournal reads the journal for the sender in the context, no faster than
 // its limit readBytes allows. A short request can cause a long read, so the
 // limit of requests bounds neither the processor's time nor NATS's cache.
+// A long read also gives way to events and renewals, and keeps little in transit
+// on the connection that it shares with them.
 type pacedJournal struct {
 	history.Log
 	reader  history.Reader
@@ -30,15 +33,12 @@ func (p *pacedJournal) Read(ctx context.Context, from uint64, limit int) ([]jour
 	if err != nil {
 		return found, err
 	}
-	return found, p.newPace(ctx).pay(ctx, sizeOf(found))
+	return found, p.newPace(ctx).charge(ctx, sizeOf(found))
 }
 
 // Follow implements [history.Log].
 func (p *pacedJournal) Follow(ctx context.Context, from uint64, fn func([]journal.Record) error) error {
 	pace := p.newPace(ctx)
-	if pace.bytesPerSecond == 0 {
-		return p.Log.Follow(ctx, from, fn)
-	}
 	if err := pace.payInAdvance(ctx); err != nil {
 		return err
 	}
@@ -77,10 +77,12 @@ type pace struct {
 	sender         *access.Identity
 	bytesPerSecond int // 0: no limit
 	credit         int // bytes that are paid and not read yet
+	courtesy       courtesy
 }
 
 func (p *pacedJournal) newPace(ctx context.Context) *pace {
 	account := &pace{limiter: &p.service.limiter, sender: access.FromContext(ctx)}
+	account.courtesy = courtesy{way: &p.service.rightOfWay, workedSince: time.Now()}
 	if control := p.service.opts.Access(); control != nil && account.sender != nil {
 		account.bytesPerSecond = int(control.Limits.For(account.sender).ReadBytes)
 	}
@@ -88,13 +90,19 @@ func (p *pacedJournal) newPace(ctx context.Context) *pace {
 }
 
 func (p *pace) payInAdvance(ctx context.Context) error {
-	err := p.pay(ctx, leastReadBytes)
+	err := p.charge(ctx, leastReadBytes)
 	p.credit = leastReadBytes
 	return err
 }
 
-// pay charges bytes, and waits while the sender is in debt.
+// pay is called for the bytes that were read.
 func (p *pace) pay(ctx context.Context, bytes int) error {
+	p.courtesy.giveWay(ctx, bytes)
+	return p.charge(ctx, bytes)
+}
+
+// charge waits while the sender is in debt.
+func (p *pace) charge(ctx context.Context, bytes int) error {
 	paid := min(bytes, p.credit)
 	p.credit -= paid
 	wait := p.limiter.Borrow(p.sender, access.Demand{Resource: "read bytes", Amount: bytes - paid, PerSecond: p.bytesPerSecond})

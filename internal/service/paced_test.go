@@ -11,6 +11,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/history"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -33,6 +34,34 @@ func TestReadsKeepThePaceOfTheirIdentity(t *testing.T) {
 		}
 	})
 }
+
+func TestALongReadGivesWayButKeepsHalfItsSpeed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const batches, work = 20, 10 * time.Millisecond
+		s := &Service{opts: Options{Log: absentLog{}, SparingLog: endlessLog{}, Access: func() *access.Control { return nil }}}
+		read := func(eventTakes time.Duration) time.Duration {
+			began, count := time.Now(), 0
+			require.ErrorIs(t, (&pacedJournal{Log: s.opts.Log, service: s}).Follow(t.Context(), 1, func([]journal.Record) error {
+				if count++; count > batches {
+					return io.EOF
+				}
+				if count == batches/2 {
+					time.AfterFunc(eventTakes, s.rightOfWay.take())
+				}
+				sleep.For(t.Context(), work)
+				return nil
+			}), io.EOF)
+			return time.Since(began)
+		}
+		require.Equal(t, batches*work, read(work/2))
+		require.Equal(t, batches*work+4*work, read(5*work), "it waits for the rest of the event")
+		defer s.rightOfWay.take()()
+		require.Equal(t, 2*batches*work, read(0))
+	})
+}
+
+// absentLog must not be read.
+type absentLog struct{ history.Log }
 
 func (endlessLog) Follow(_ context.Context, _ uint64, fn func([]journal.Record) error) (err error) {
 	for batch := []journal.Record{{Raw: make([]byte, 1<<20)}}; err == nil; {

@@ -66,6 +66,7 @@ type Service struct {
 	startedAt  time.Time
 	streamsCtx context.Context // ends when the service stops
 	paced      *pacedJournal   // for reads on behalf of a sender
+	rightOfWay rightOfWay
 
 	end          journalEnd
 	sizeSampler  *journalSizeSampler

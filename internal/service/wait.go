@@ -55,6 +55,7 @@ func waitError(err error, acks []api.Ack, timeoutDetail, stoppingDetail string) 
 // awaitApplied waits until the view has applied the acknowledged events, and
 // fills in their verdicts.
 func (s *Service) awaitApplied(ctx context.Context, acks []api.Ack) error {
+	defer s.rightOfWay.take()()
 	for i := range acks {
 		if err := s.opts.Projector.Wait(ctx, acks[i].Sequence); err != nil {
 			return err
