@@ -25,6 +25,7 @@ import (
 type commitQueue struct {
 	mu             sync.Mutex          // guards all fields except sender
 	waiting        []*appendRequest    // not yet in a commit; the urgent ones, then the others
+	routine        []*appendRequest    // those that give way to the waiting ones
 	commitIDs      map[string]struct{} // message ids of the commit that nextCommit assembles
 	recentlyStored recentIDs           // message ids that earlier commits have stored
 	maxMessages    int                 // maximum number of messages in a commit
@@ -62,7 +63,11 @@ func (q *commitQueue) add(r *appendRequest, commit func([]*appendRequest)) error
 			at++
 		}
 	}
-	q.waiting = slices.Insert(q.waiting, at, r)
+	if r.givesWayUntil.IsZero() {
+		q.waiting = slices.Insert(q.waiting, at, r)
+	} else {
+		q.routine = append(q.routine, r)
+	}
 	if !q.isSending {
 		q.isSending = true
 		q.sender.Go(func() { q.send(commit) })
@@ -82,11 +87,13 @@ func (q *commitQueue) hasBacklog() bool {
 func (q *commitQueue) remove(r *appendRequest) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	i := slices.Index(q.waiting, r)
-	if i >= 0 {
-		q.waiting = slices.Delete(q.waiting, i, i+1)
+	for _, list := range []*[]*appendRequest{&q.waiting, &q.routine} {
+		if i := slices.Index(*list, r); i >= 0 {
+			*list = slices.Delete(*list, i, i+1)
+			return true
+		}
 	}
-	return i >= 0
+	return false
 }
 
 // send commits requests until the queue is empty.
@@ -110,15 +117,13 @@ func (q *commitQueue) nextCommit() []*appendRequest {
 	defer q.mu.Unlock()
 	q.recentlyStored.expire()
 	clear(q.commitIDs)
+	q.waiting = slices.DeleteFunc(q.waiting, q.completeWithoutCommit)
+	q.admitRoutine()
 
 	batch := make([]*appendRequest, 0, min(len(q.waiting), maxBatch))
 	rest := q.waiting[:0] // filters in place
 	size := 0
 	for _, r := range q.waiting {
-		if q.completeWithoutCommit(r) {
-			continue
-		}
-
 		// The first request is taken even if it exceeds the limits on its own,
 		// or it would wait forever.
 		overLimit := len(q.commitIDs)+len(r.messages) > q.maxMessages || size+r.size > maxCommitSize
