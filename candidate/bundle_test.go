@@ -100,3 +100,26 @@ func TestShutdownEndsAllTermsWithOneLeave(t *testing.T) {
 		require.Equal(t, 1, sim.countRecords("leave"))
 	})
 }
+
+func TestShutdownWaitsForManyTermsButNotForOneSlowOne(t *testing.T) {
+	const terms = 200
+	for slow, releases := range map[int32]int{terms - 1: 0, 1: terms - 1} {
+		synctest.Test(t, func(t *testing.T) {
+			sim := newSimulation(t, managedPolicy())
+			var stopping atomic.Int32
+			a := startService(t, sim, "a", func(c *Config, callbacks *Callbacks) {
+				c.Components = manyComponents(terms)
+				callbacks.OnGranted = func(work context.Context, _ *Term) error {
+					if <-work.Done(); stopping.Add(1) <= slow {
+						sleep.For(t.Context(), leaveWithin+leaveWithin/2)
+					}
+					return nil
+				}
+			})
+			advance(time.Second)
+			require.Equal(t, terms, sim.countRecords("confirm"))
+			a.stop()
+			require.Equal(t, releases, sim.countRecords("release"))
+		})
+	}
+}
