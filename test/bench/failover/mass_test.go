@@ -111,6 +111,7 @@ type fleet struct {
 	facts     chan fact
 	leaders   []int       // the process that leads each component, or -1
 	leads     map[int]int // the number of components of each process
+	began     time.Time   // the start of the last measurement
 }
 
 func newFleet(b *testing.B, components int, program, url string) *fleet {
@@ -208,5 +209,6 @@ func (f *fleet) measure(fault string) (took, gap time.Duration) {
 	if fault != "kill" {
 		require.NoError(f.b, f.processes[victim].Process.Kill())
 	}
+	f.began = began
 	return ended.Sub(began), percentile(gaps, 50)
 }
