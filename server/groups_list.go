@@ -231,7 +231,9 @@ func (l *groupsPageBuilder) addAllGroups(v *view.View, scope groupsScope) {
 	after := scope.cursor
 	for i, name := range names[first:] {
 		g := v.Group(name)
-		l.open(g)
+		if i < scope.limit {
+			l.open(g)
+		}
 		if i == scope.limit || (i > 0 && l.rowCount(g) > l.rowsLeft) {
 			l.page.Next = groupsPosition{group: names[first+i-1]}.cursor()
 			return
