@@ -44,5 +44,8 @@ func TestTablesShowTheLiving(t *testing.T) {
 		require.NotContains(t, table.out+s.must("describe", "shop/cart"), "killed")
 		require.Contains(t, s.must("get", "candidates", "--departed"), "killed")
 		require.Contains(t, s.must("get", "candidates", "-o", "json"), "killed")
+		require.Contains(t, s.must("get", "groups", "-o", "json"), "killed")
+		require.Regexp(t, `\nshop +1 +1 +1 `, s.must("get", "groups"))
+		require.Contains(t, s.must("drain", "killed", "--reason", "it may return"), "exclude")
 	})
 }

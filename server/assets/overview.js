@@ -133,6 +133,7 @@ export class Overview {
   /**
    * Returns which candidates to read. Departed ones are shown only by a search, or if their section is open.
    * @param {string} [group]
+   * @returns {"all" | "living"}
    */
   shownCandidates(group) {
     return place().q || this.opened.get(`departed candidates ${group}`) ? "all" : "living";

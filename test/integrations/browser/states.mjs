@@ -193,6 +193,25 @@ await step(page, "the help explains each state of the overview", async () => {
   for (const state of ["led", "down", "unknown", "not-wanted"]) await page.getByRole("rowheader", { name: state, exact: true }).waitFor();
 });
 
+await step(page, "departed candidates are read when they are shown", async () => {
+  const pod = { group: "rolled", candidate: "old-pod", incarnation: "1" };
+  await publish([
+    { kind: "join", ...pod, components: ["web"] }, { kind: "leave", ...pod },
+    { kind: "grant", group: "rolled", component: "web", candidate: "new-pod", session: "1" },
+  ]);
+  const answer = page.waitForResponse(/v1\/groups\?.*candidates=living/);
+  await page.goto("/");
+  assert.ok(!(await (await answer).text()).includes("old-pod"));
+  await page.locator('[data-key="rolled"]').getByText("1 departed candidate").click();
+  await has("old-pod");
+
+  await page.goto("/");
+  await has("new-pod");
+  await page.getByRole("searchbox").fill("old-pod");
+  await page.locator('[data-key="rolled"]').getByText("1 departed candidate").click();
+  await has("old-pod", page.locator('[data-key="rolled"]'));
+});
+
 await step(page, "a dry run says that it waits", async () => {
   await page.goto("/?group=shop&component=steady");
   await page.route(/dryRun=true/, () => {}, { times: 1 });
