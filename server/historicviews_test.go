@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -244,6 +245,13 @@ func TestOneGroupOfThePastWithTheLeastRole(t *testing.T) {
 			})
 		}
 		require.Equal(t, entries(""), entries("&group=team-b"))
+
+		period := func(query string) string {
+			all := m.expect(200, "web", fmt.Sprintf("GET /v1/replay?from=seq:%d&to=seq:%d%s", n, n+1, query), "")
+			return regexp.MustCompile(`"from":"[^"]+","to":"[^"]+"`).FindString(all)
+		}
+		require.NotEmpty(t, period(""))
+		require.Equal(t, period("&group=team-b"), period(""), "a range does not shrink to the reader's records")
 	}
 	m.expect(403, "web", "GET /v1/replay?group=team-b&complete=true", "")
 	m.expect(200, "web", "GET /v1/replay?group=team-b&component=web&complete=true", "")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
+	"github.com/leadership-journal/journald/view"
 )
 
 // Replay sends the entries of a replay that the sender may read, and then a
@@ -40,8 +42,8 @@ func (s *Service) Replay(ctx context.Context, out Sink, o replay.Options) error 
 	}
 	timeline, hasRecords, flushedAt := source.timeline, source.hasSkipped, requestedAt
 	err = source.each(ctx, func(r *journal.Record) (err error) {
-		isSkipped := o.Group != "" && r.Event.Group != o.Group // the timeline takes only its time
-		if current = r; isSkipped || s.MayReadRecord(part, r) || (r.Err == nil && part.Overlaps(r.Event.Group, allComponents)) {
+		isSkipped := r.Subject == "" || (o.Group != "" && r.Event.Group != o.Group) // the timeline takes only its time
+		if current = r; isSkipped || s.isReplayed(part, r) {
 			err = timeline.Add(r)
 			hasRecords = hasRecords || err == nil
 		}
@@ -88,13 +90,53 @@ func (s *Service) openReplay(ctx context.Context, o replay.Options) (*replaySour
 	}
 
 	// A snapshot has all groups or one, so the sender's own are read from their beginning.
-	subjects, err := s.subjectsToRead(ctx, RecordFilter{Group: o.Group})
+	subjects, subjectsErr := s.subjectsToRead(ctx, RecordFilter{Group: o.Group})
+	edges, edgesErr := s.edgesOf(ctx, &o)
 	each := func(ctx context.Context, add func(*journal.Record) error) (addErr error) {
+		addEdges := func(before uint64) {
+			for ; addErr == nil && len(edges) > 0 && edges[0].Sequence < before; edges = edges[1:] {
+				addErr = add(&edges[0])
+			}
+		}
 		err := s.paced.Each(ctx, records.Query{Subjects: subjects}, func(r *journal.Record) bool {
+			if addEdges(r.Sequence); addErr != nil || !s.isReplayed(PartOf(ctx), r) {
+				return addErr == nil
+			}
+			edges = slices.DeleteFunc(edges, func(edge journal.Record) bool { return edge.Sequence == r.Sequence })
 			addErr = add(r)
 			return addErr == nil
 		})
+		if err == nil {
+			addEdges(math.MaxUint64)
+		}
 		return cmp.Or(err, addErr)
 	}
-	return &replaySource{timeline: replay.NewTimeline(o), each: each, count: func(*replay.Summary) {}}, err
+	return &replaySource{timeline: replay.NewTimeline(o), each: each, count: func(*replay.Summary) {}}, cmp.Or(subjectsErr, edgesErr)
+}
+
+// isReplayed reports whether a record may matter to the groups of a part.
+func (s *Service) isReplayed(part *Part, r *journal.Record) bool {
+	return s.MayReadRecord(part, r) || (r.Err == nil && part.Overlaps(r.Event.Group, allComponents))
+}
+
+// edgesOf returns stand-ins for the records at which a range of sequences begins and
+// ends. They may be of other groups, and the range would shrink to the sender's own records.
+func (s *Service) edgesOf(ctx context.Context, o *replay.Options) (edges []journal.Record, _ error) {
+	sequences := []uint64{o.From.Sequence}
+	if to := o.To.Sequence; to != 0 {
+		sequences = append(sequences, to, to+1)
+	}
+	for _, sequence := range slices.Compact(sequences) {
+		if sequence == 0 {
+			continue
+		}
+		found, err := s.paced.Read(ctx, sequence, 1)
+		if err != nil && !errors.Is(err, journal.ErrHole) { // a restore may have skipped it
+			return nil, err
+		}
+		if len(found) > 0 && found[0].Sequence == sequence {
+			edges = append(edges, view.Tick(sequence, found[0].Time))
+		}
+	}
+	return edges, nil
 }
