@@ -3,6 +3,7 @@
 package backup_test
 
 import (
+	"bytes"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -62,7 +63,10 @@ func (s *site) requireStarts(want ...string) {
 // moveTo makes an agent the leader of shop/web.
 func (s *site) moveTo(agent *member) {
 	s.t.Helper()
-	s.awaitOutput(agent.name, "get", "candidates", "shop")
+	s.until(agent.name+" has joined", func() bool { // a newer command line can't list the candidates of an older server
+		output, _ := exec.CommandContext(s.t.Context(), s.program, "get", "candidates", "shop", "--server", s.url()).Output()
+		return bytes.Contains(output, []byte(agent.name))
+	})
 	s.run("transfer", "shop/web", "--to", agent.name, "--force", "--reason", "a test")
 	s.awaitLeader(agent, 0)
 }
