@@ -25,6 +25,19 @@ func (v *View) CopyVoidCounts(from *View) *View {
 	return v
 }
 
+// NextEvicted scans all candidates for the one that a newcomer has to evict, if there is one.
+func (g *Group) NextEvicted() (name string) {
+	if len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
+		return ""
+	}
+	for _, k := range g.Candidates {
+		if g.isRemovable(k) && (name == "" || k.Heard < g.Candidates[name].Heard) {
+			name = k.Name
+		}
+	}
+	return name
+}
+
 // CheckDerived returns an error if a derived field does not match the state.
 func (v *View) CheckDerived() error {
 	for _, g := range v.groups {

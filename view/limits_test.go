@@ -180,6 +180,48 @@ func TestAbsentCandidateLimit(t *testing.T) {
 	require.Len(t, all, 1024+1)
 }
 
+// Whatever has made a candidate removable, a newcomer evicts the one that a scan of all would find.
+func TestTheOldestAbsentCandidateIsEvicted(t *testing.T) {
+	f := newTestJournal(t)
+	report := func(name string, run int) {
+		f.publish("", &journal.Health{Candidate: name, Incarnation: "1", Check: "disk", Status: "pass", Run: uint64(run)})
+	}
+	for i := range 20 {
+		leader := fmt.Sprint("leader", i)
+		report(leader, 1)
+		f.publish(leader, &journal.Grant{Candidate: leader, Session: "S1"})
+		f.publish("", &journal.Join{Candidate: fmt.Sprint("joined", i), Incarnation: "1", Components: []string{"rest"}})
+		f.append("g", "", "operator/alice", &journal.Exclude{Candidate: fmt.Sprint("excluded", i), Order: newOrder()})
+	}
+	g := f.view.Group("g")
+	for i := range 3500 {
+		oldest, count := g.NextEvicted(), len(g.Candidates)
+		report(fmt.Sprint("x", i), 1)
+		if oldest != "" {
+			require.Nil(t, g.Candidates[oldest], "%s stays at step %d", oldest, i)
+			require.Len(t, g.Candidates, count)
+		}
+		if name := fmt.Sprint("x", i-500); i%7 == 0 && g.Candidates[name] != nil {
+			report(name, 2)
+		}
+		switch n := i / 100; {
+		case i%100 != 0 || n < 11 || n >= 20:
+		case n == 19: // outdated entries pile up, until the queue is dropped
+			for range 1500 {
+				f.publish("", &journal.Join{Candidate: "joined0", Incarnation: "1", Components: []string{"rest"}})
+			}
+		default:
+			f.publish(fmt.Sprint("leader", n), &journal.Revoke{Session: "S1", Reason: "lost"})
+			f.publish("", &journal.Leave{Candidate: fmt.Sprint("joined", n), Incarnation: "1"})
+			f.append("g", "", "operator/alice", &journal.Include{Candidate: fmt.Sprint("excluded", n), Order: newOrder()})
+		}
+	}
+	for _, name := range []string{"leader", "joined", "excluded"} {
+		require.Nil(t, g.Candidates[name+"11"], name)
+		require.NotNil(t, g.Candidates[name+"10"], name)
+	}
+}
+
 // A health run queues the components that its candidate leads or may lead, and
 // no others.
 func TestOnlyAffectedComponentsAreQueued(t *testing.T) {

@@ -155,6 +155,7 @@ func (f *recordApplier) applyInclude(d *journal.Include) judgement {
 	k.Excluded = false
 	k.ExcludedUntil = time.Time{}
 	k.ExcludedBy, k.ExcludedOn = 0, ""
+	f.group.index.noteRemovable(k.Name)
 
 	f.queueComponentsOfCandidate(k)
 	f.groupNeedsEvaluation = true

@@ -20,6 +20,7 @@ type termIndex struct {
 	spareList            []*Component              // empty, of the last holder that lost all, for the next new one
 	lastGained, lastLost *ledComponents            // a mass failover moves many terms between the same holders
 	hadWrongClock        bool                      // a candidate or a term may have a Clock
+	absent               *absentQueue              // nil until an eviction needs it
 
 	// componentsByStoppingLeader has the components that each former leader may
 	// still be working for, as in [Handover.Stopping].
@@ -61,6 +62,7 @@ func (g *Group) haveAllJoined() bool { return g.index.joinedCandidateCount == le
 // removeCandidate removes a candidate from its components.
 func (g *Group) removeCandidate(k *Candidate) {
 	g.index.joinedCandidateCount--
+	g.index.noteRemovable(k.Name)
 	for _, name := range k.Components {
 		c := g.component(name)
 		c.candidates = slices.DeleteFunc(c.candidates, func(other *Candidate) bool {
@@ -122,6 +124,7 @@ func (x *termIndex) remove(c *Component) {
 
 	if len(held.components) == 0 {
 		delete(x.componentsByHolder, held.candidate)
+		x.noteRemovable(held.candidate)
 		x.spareList, x.lastGained, x.lastLost = held.components, nil, nil
 	}
 }
