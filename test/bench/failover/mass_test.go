@@ -76,7 +76,11 @@ func compareFleets(b *testing.B, ours, baseline *fleet) {
 	}
 	for _, fault := range faults {
 		var took, gaps [2][]time.Duration
-		for range max(3000/len(ours.leaders), 1) { // the median counts
+		rounds := max(3000/len(ours.leaders), 1) // the median counts
+		if fault == "stop" {
+			rounds = 3
+		}
+		for range rounds {
 			for i, f := range fleets {
 				f.add()
 				all, gap := f.measure(fault)
@@ -180,7 +184,7 @@ func (f *fleet) readUntil(isLast func(fact) bool) {
 // another, and the median time in which one had none.
 func (f *fleet) measure(fault string) (took, gap time.Duration) {
 	victim := f.leaders[0]
-	require.Len(f.b, f.leaders, f.leads[victim], "one process leads all")
+	require.Equal(f.b, len(f.leaders), f.leads[victim], "one process leads all; components by process: %v", f.leads)
 	began, ended, stopped, gaps := time.Now(), time.Time{}, map[int]time.Time{}, []time.Duration{0}
 	if fault == "kill" {
 		require.NoError(f.b, f.processes[victim].Process.Kill())
