@@ -67,9 +67,7 @@ func (h *Views) readBlock(ctx context.Context, number uint64) *block {
 	b, size, last := &block{number: number}, 0, (number+1)*blockRecords-1
 	// After an error the block lacks records, whose single reads will report it.
 	_ = h.Reader.Each(ctx, records.Query{From: number * blockRecords, Page: blockRecords / 2}, func(r *journal.Record) bool {
-		switch r.Event.Data.(type) {
-		case *journal.Health, *journal.Push, *journal.Join, *journal.Alert, *journal.Clear:
-		default:
+		if mayBeCited(r) {
 			b.records = append(b.records, journal.Record{Sequence: r.Sequence, Time: r.Time, Subject: r.Subject, Raw: bytes.Clone(r.Raw)})
 			size += bytesPerRecord + len(r.Raw)
 		}
@@ -77,4 +75,15 @@ func (h *Views) readBlock(ctx context.Context, number uint64) *block {
 	})
 	h.cache.add(b, size)
 	return b
+}
+
+// mayBeCited is false for the frequent records that hardly any term cites. A yield cites the health runs that failed.
+func mayBeCited(r *journal.Record) bool {
+	switch d := r.Event.Data.(type) {
+	case *journal.Health:
+		return d.Status != "pass"
+	case *journal.Push, *journal.Join, *journal.Alert, *journal.Clear:
+		return false
+	}
+	return true
 }

@@ -339,8 +339,8 @@ func TestManySingleReadsBecomeOneOfTheirBlock(t *testing.T) {
 	p := newPast(t, generated(t, generate.Source{Seed: 1, Records: 3000}), 5000, 0)
 	singly := 0
 	for _, r := range p.records {
-		if r.Event.Data.Kind() != "grant" {
-			continue
+		if run, isRun := r.Event.Data.(*journal.Health); r.Event.Data.Kind() != "grant" && (!isRun || run.Status == "pass") {
+			continue // a yield cites the runs that have failed
 		}
 		if got, ok := p.views.RecordOfTerm(t.Context(), r.Sequence); ok {
 			require.Equal(t, []any{r.Sequence, r.Time, r.Raw}, []any{got.Sequence, got.Time, got.Raw})
