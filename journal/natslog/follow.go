@@ -195,7 +195,11 @@ func (l *Log) runConsumer(
 	r.fail = cancel
 	r.batches = make(chan []journal.Record, 2)
 	r.lastImportedSequence = l.Imported()
-	inbox, unsubscribe, err := r.subscribe(l.consumerJS.Conn())
+	js := l.consumerJS
+	if r.isSparing && l.sparingJS != nil {
+		js = l.sparingJS
+	}
+	inbox, unsubscribe, err := r.subscribe(js.Conn())
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
@@ -204,7 +208,7 @@ func (l *Log) runConsumer(
 
 	selection.DeliverSubject = inbox
 	selection.IdleHeartbeat = heartbeat
-	info, err := l.createConsumer(ctx, selection)
+	info, err := l.createConsumer(ctx, js, selection)
 	if err != nil {
 		return err
 	}
@@ -214,14 +218,14 @@ func (l *Log) runConsumer(
 	if errors.Is(err, errServerSilent) {
 		timeout = silentDeleteTimeout
 	}
-	l.deleteConsumer(ctx, info.Name, timeout)
+	l.deleteConsumer(ctx, js, info.Name, timeout)
 	return err
 }
 
 // createConsumer creates a push consumer, which exists until it has no
 // subscriber for consumerTimeout.
 func (l *Log) createConsumer(
-	ctx context.Context, config jetstream.ConsumerConfig,
+	ctx context.Context, js jetstream.JetStream, config jetstream.ConsumerConfig,
 ) (*jetstream.ConsumerInfo, error) {
 	config.FlowControl = true
 	config.MemoryStorage = true
@@ -230,7 +234,7 @@ func (l *Log) createConsumer(
 
 	requestCtx, cancel := l.attempts.Begin(ctx, attemptTimeout)
 	defer cancel()
-	consumer, err := l.consumerJS.CreatePushConsumer(requestCtx, Name, config)
+	consumer, err := js.CreatePushConsumer(requestCtx, Name, config)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		// The stream may be missing only temporarily. Info waits a while for
 		// the stream to appear.
@@ -246,13 +250,13 @@ func (l *Log) createConsumer(
 
 // deleteConsumer removes a consumer. If that fails, the server removes it after
 // consumerTimeout.
-func (l *Log) deleteConsumer(ctx context.Context, name string, timeout time.Duration) {
+func (l *Log) deleteConsumer(ctx context.Context, js jetstream.JetStream, name string, timeout time.Duration) {
 	if !l.js.Conn().IsConnected() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
-	if err := l.consumerJS.DeleteConsumer(ctx, Name, name); err != nil {
+	if err := js.DeleteConsumer(ctx, Name, name); err != nil {
 		l.logger.Debug("consumer left to expire", "error", err)
 	}
 }

@@ -52,3 +52,15 @@ func TestSparingReadersSpanWindows(t *testing.T) {
 	}))
 	require.EqualValues(t, count+1, next)
 }
+
+func TestLongReadsKeepOffTheConnectionOfNewRecords(t *testing.T) {
+	const records = 500
+	ctx, l := bounded(t, time.Minute), open(t, embedded(t.TempDir()))
+	_, err := l.Append(ctx, confirms("a", records)...)
+	require.NoError(t, err)
+
+	before, read := l.consumerJS.Conn().Stats().InMsgs, 0
+	require.NoError(t, l.Select(ctx, Selection{}, func(*journal.Record) bool { read++; return true }))
+	require.Equal(t, records, read)
+	require.Less(t, l.consumerJS.Conn().Stats().InMsgs-before, uint64(records))
+}
