@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/access"
@@ -16,11 +17,13 @@ import (
 // ahead, however few records are wanted.
 const leastReadBytes = 1 << 20
 
+// recordsPerPart divides a batch, because a read can give way only between two parts.
+const recordsPerPart = 64
+
 // pacedJournal reads the journal for the sender in the context, no faster than
 // its limit readBytes allows. A short request can cause a long read, so the
 // limit of requests bounds neither the processor's time nor NATS's cache.
-// A long read also gives way to events and renewals, and keeps little in transit
-// on the connection that it shares with them.
+// A long read also gives way to events and renewals, and keeps little in transit.
 type pacedJournal struct {
 	history.Log
 	reader  history.Reader
@@ -43,10 +46,15 @@ func (p *pacedJournal) Follow(ctx context.Context, from uint64, fn func([]journa
 		return err
 	}
 	return cmp.Or(p.service.opts.SparingLog, p.Log).Follow(ctx, from, func(batch []journal.Record) error {
-		if err := pace.pay(ctx, sizeOf(batch)); err != nil {
-			return err
+		for part := range slices.Chunk(batch, recordsPerPart) {
+			if err := pace.pay(ctx, sizeOf(part)); err != nil {
+				return err
+			}
+			if err := fn(part); err != nil {
+				return err
+			}
 		}
-		return fn(batch)
+		return nil
 	})
 }
 
