@@ -300,6 +300,7 @@ func (l *groupsPageBuilder) addGroup(g *view.Group, after groupsPosition) {
 func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
 	names := l.candidates.names(g)
 	slices.Sort(names)
+	row.Candidates = slices.Grow(row.Candidates, min(len(names), max(l.rowsLeft, 0)))
 	for _, name := range namesAfter(names, end.candidate) {
 		if !l.part.HasCandidate(g, name) {
 			continue
@@ -316,7 +317,9 @@ func (l *groupsPageBuilder) addCandidates(g *view.Group, row *api.GroupRow, end 
 
 // addComponents is like addCandidates for components.
 func (l *groupsPageBuilder) addComponents(g *view.Group, row *api.GroupRow, end *groupsPosition) bool {
-	for _, name := range l.part.Components(g.Name, namesAfter(l.componentNames.components(g), end.component)) {
+	names := l.part.Components(g.Name, namesAfter(l.componentNames.components(g), end.component))
+	row.Components = slices.Grow(row.Components, min(len(names), max(l.rowsLeft, 0)))
+	for _, name := range names {
 		if l.rowsLeft <= 0 {
 			return false
 		}
