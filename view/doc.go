@@ -28,7 +28,7 @@
 //	state         state, view, snapshot, validate, hash, termindex, timestamp, parked, excerpt, dryrun, trail, verdictlog
 //	deciding      decide, ruletable, workqueue, batches, liveness
 //	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, earlyconfirm, lateterm, twoholders, conflict
-//	candidates    membership, fitness, obstacles, silence, departure, failures, failingterms
+//	candidates    membership, absentqueue, fitness, obstacles, silence, departure, failures, failingterms
 //	elections     elections, outside, doubt, balance, jobs
 //	yields        yields, yieldlimit, sharedfault, safetransfer, standback, steering, forcedelection
 //	targets       push, observe, owner, guarded
