@@ -62,7 +62,7 @@ func compareInTurn(b *testing.B, name string, ours, baseline func() time.Duratio
 // BenchmarkLists times lists of 5,000 components with 35,000 departed candidates, and events beside an export.
 func BenchmarkLists(b *testing.B) {
 	p := bin.Start(b, serveArgs(b, patientPolicy)...)
-	rollOut(b, p, 5, 8)
+	rollOut(b, p, 10, 8)
 	command := func(line string) func() time.Duration {
 		return func() time.Duration { return timeCommand(b, p, line) }
 	}
