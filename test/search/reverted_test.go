@@ -23,7 +23,7 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"forget leaves the term of a returning leader open", "projector/outlastingterms.go",
-			"case g.Policy.Election != policy.Managed && !w.wasOvertaken():", "case false:", "report/partition", "the target has not shown",
+			"case !isSilent && (isManaged || w.wasOvertaken()):", "case isSilent || true:", "report/partition", "the target has not shown",
 		},
 		{
 			"an open page lets an unhealthy replica contend", "view/steering.go",
