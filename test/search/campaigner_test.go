@@ -70,10 +70,15 @@ func (c *campaigner) workUntil(deadline time.Time, epoch uint64) {
 	w.after(time.Until(deadline), &step{actor: &c.process, isVoid: isVoid, run: func() {
 		c.isEnding = true
 		w.judge.noteOrderToStop(t)
-		w.after(stopTime, &step{actor: &c.process, isVoid: func() bool { return c.work != t }, run: func() {
+		stop := &step{actor: &c.process, isVoid: func() bool { return c.work != t }, run: func() {
 			w.tell("%s has stopped its work", c.name)
 			t.lock.end(t)
 			c.work = nil
-		}})
+		}}
+		if left := time.Until(deadline.Add(stopTime)); left > 0 {
+			w.after(left, stop)
+		} else {
+			stop.run() // it was frozen, and looks at its deadline before it works on
+		}
 	}})
 }
