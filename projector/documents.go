@@ -38,7 +38,7 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 	}
 	for name, component := range componentsOf(g, spec, w.object) {
 		t := component.Targets[spec.Name]
-		if component.Intent == nil || component.IsFromBackup() || (t != nil && t.Retired) {
+		if component.Intent == nil || component.MayHaveLostConfirm() || (t != nil && t.Retired) {
 			continue
 		}
 		doc.retires = doc.Component != "" && c.isRetiring(spec, component)

@@ -3,6 +3,7 @@ package view
 import (
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -14,7 +15,22 @@ const RestoreObserver = "restore"
 // right one. So it counts as not known, and is not published.
 func (c *Component) IsFromBackup() bool {
 	i := c.OpenInterruption()
-	return i != nil && i.Observer == RestoreObserver && i.Reason == RestoreReason
+	return i != nil && i.isLostTime()
+}
+
+func (i *Interruption) isLostTime() bool {
+	return i.Observer == RestoreObserver && i.Reason == RestoreReason
+}
+
+// MayHaveLostConfirm reports whether the targets may show a working leader whose confirm the backup lacks. A winner
+// that has only repeated its grant may be that leader, so nothing is written until it confirms.
+func (c *Component) MayHaveLostConfirm() bool {
+	lost, t := c.handoverState().Interruptions, c.Term
+	if len(lost) == 0 || !lost[len(lost)-1].isLostTime() {
+		return false
+	}
+	until := lost[len(lost)-1].Until
+	return until.IsZero() || (t != nil && !t.Confirmed && !t.recordedAt().After(until))
 }
 
 // RestoreReason is the reason in the records of a restore.
@@ -26,7 +42,7 @@ func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	if c == nil || !c.IsFromBackup() {
 		return false
 	}
-	if (verdict != Applied && verdict != Duplicate) || !c.isNews(f.record.Event.Data) {
+	if (verdict != Applied && verdict != Duplicate) || !f.isNews(c) {
 		return false
 	}
 	c.OpenInterruption().Until, c.Shown = f.view.time, f.record.Sequence
@@ -37,17 +53,24 @@ func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	return true
 }
 
-// isNews reports whether an event tells who leads. A join or a health result doesn't, since standbys send them too.
-func (c *Component) isNews(data journal.Data) bool {
-	switch d := data.(type) {
+// isNews reports whether the record tells who leads. A join or a health result doesn't, since standbys send them too.
+// Nor does the end of the backup's term: a successor may have begun in the lost time, and the targets may show it.
+func (f *recordApplier) isNews(c *Component) bool {
+	isEndNews := !f.group.has(feature.LostSuccessors)
+	switch d := f.record.Event.Data.(type) {
 	case *journal.Grant, *journal.Confirm:
 		return true
 	case *journal.Ready:
 		return c.Term.Unvouched().Reason == ""
-	case *journal.Watch:
+	case *journal.Watch: // a target that still shows the backup's leader has had no other
+		if c.Term == nil && !isEndNews {
+			return c.Intent != nil && c.Intent.Leader == nil && c.Intent.Outdated(d.Entry, nil)
+		}
 		return c.Term != nil && d.Entry != nil && d.Entry.Session == c.Term.Session
-	case *journal.Release, *journal.Revoke, *journal.Withdraw:
-		return true // alerts must not stay silent if the last leader stops
+	case *journal.Release, *journal.Revoke:
+		return isEndNews
+	case *journal.Withdraw:
+		return isEndNews || c.HasEnded()
 	}
 	return false
 }
