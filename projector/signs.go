@@ -85,7 +85,7 @@ func (p *Projector) lastSign(g *view.Group, c *view.Component) time.Time {
 	if state, _ := g.Availability(c); state != view.Led || t == nil {
 		return time.Time{}
 	}
-	if k := g.Candidates[t.Candidate]; k != nil && k.Joined != 0 && (k.SendsHeartbeats || g.Policy.Election == policy.Managed) {
+	if k := g.Candidates[t.Candidate]; k != nil && (k.SendsHeartbeats || g.Policy.Election == policy.Managed) {
 		return laterTime(p.core.lapses.provenUntil(g.Reporter(t)), t.Since)
 	}
 	sign := g.LastRepeat(c)

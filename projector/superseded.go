@@ -13,14 +13,14 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// supersededTerm is a reported term that nothing but its successor has ended. Its holder
+// supersededTerm is a reported term that only a successor or a restart has ended. Its holder
 // can't report that it was killed, so its heartbeats date the end (rule Downtime).
 type supersededTerm struct {
 	holder    view.Holder
 	component string
 	epoch     uint64
 	began     time.Time
-	isRevoked bool          // by a successor that has not taken the component yet, as for a Flink job
+	isRevoked bool          // by the restarted holder, or by a successor that has not taken the component yet, as for a Flink job
 	interval  time.Duration // of its heartbeats
 	lastSign  time.Time     // from its records or an earlier instance, for a holder that this one has not heard
 	until     time.Time     // the next grant, by the log's clock
@@ -31,7 +31,7 @@ type supersededTerm struct {
 func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 	_, isGrant := r.Event.Data.(*journal.Grant)
 	revoke, isRevoked := r.Event.Data.(*journal.Revoke)
-	isRevoked = isRevoked && revoke.Reason == words.Expired && revoke.Lease == nil && feature.Availability.In(c.view.Rules())
+	isRevoked = isRevoked && revoke.Lease == nil && feature.Availability.In(c.view.Rules())
 	if (!isGrant && !isRevoked) || !c.opts.DatesLapses || !c.active || !feature.Downtime.In(c.view.Rules()) {
 		return nil
 	}
@@ -42,6 +42,9 @@ func (c *Core) openReportedTerm(r *journal.Record, a arrival) *supersededTerm {
 	t := component.Term
 	if t == nil || (isGrant && t.Session == journal.SessionOf(r.Event.Data)) || t.Began == 0 || !t.StoppedAt().IsZero() {
 		return nil
+	}
+	if isRevoked && revoke.Reason != words.Expired && !t.IsOfFormerProcess() {
+		return nil // the holder has reported its own end
 	}
 	holder, lastSign := view.Holder{Group: g.Name, Candidate: t.Candidate, Incarnation: t.Incarnation}, g.LastRepeat(component)
 	if t.Incarnation == "" && lastSign.IsZero() { // its grant may have come before its join

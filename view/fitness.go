@@ -288,7 +288,7 @@ func (g *Group) HolderLeft(t *Term) uint64 {
 	if g.haveAllJoined() {
 		return 0
 	}
-	if holder := g.Candidates[t.Candidate]; holder != nil {
+	if holder := g.Candidates[t.Candidate]; holder != nil && !g.isOfNamesake(t, holder) {
 		return holder.Left
 	}
 	return 0

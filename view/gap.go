@@ -205,7 +205,7 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 		led = slices.SortedFunc(slices.Values(led), func(a, b *Component) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	}
 	for _, c := range led {
-		if f.group.formerProcessOf(c.Term) != nil {
+		if f.group.isOfNamesake(c.Term, k) {
 			continue
 		}
 		f.stopWork(c, f.occurredAt)

@@ -35,6 +35,12 @@ func (g *Group) formerProcessOf(t *Term) *formerProcess {
 	return t.notes().Former
 }
 
+// isOfNamesake reports whether a term is that of an earlier process than the candidate's newest.
+func (g *Group) isOfNamesake(t *Term, k *Candidate) bool {
+	hasOwnLease := g.Policy.Election == policy.Managed && g.has(feature.Restarts) && t.Incarnation != ""
+	return g.formerProcessOf(t) != nil || (hasOwnLease && t.Incarnation != k.Incarnation)
+}
+
 // MayShowSignAfter reports whether a newer record can have been a sign of a process, or have begun a lease for it.
 // The candidate's last report may hide one of the process, unless that had been replaced before.
 func (g *Group) MayShowSignAfter(h Holder, sequence uint64) bool {

@@ -76,6 +76,11 @@ func isErased(pause time.Duration) act {
 	return act{pause, "Somebody erases the entries of the target", (*world).erase}
 }
 
+// suffers makes a fault part of the story, so that a schedule can have further ones.
+func suffers(pause time.Duration, text string, kind faultKind) act {
+	return act{pause, text, func(w *world) { kind(w)[0].inject(nil) }}
+}
+
 // passes is an occasion for faults after a quiet time.
 func passes(pause time.Duration) act { return act{pause, "Nothing happens", func(*world) {}} }
 
