@@ -172,6 +172,9 @@ func (j *judge) noteNewJournal() {
 	for _, n := range j.nodes {
 		n.isExcluded = false
 	}
+	for _, t := range j.terms {
+		t.firstGrantStored = 0 // its next one may be the first that this journal has
+	}
 	j.excuseStopOfAll()
 }
 
