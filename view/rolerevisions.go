@@ -13,22 +13,11 @@ import (
 // highest one has become a healthy standby, the leader's own revision has fallen, or an operator has run `forget`.
 
 // refusedWithin is the time in which a holder without the term repeats its grant, with room for two that are lost.
-const refusedWithin = 30 * time.Second
+const refusedWithin = 3 * ShortestCorrection
 
 // IsRole reports whether rule RoleRevision applies to a lock, which may be nil.
 func (g *Group) IsRole(lock *journal.Lock) bool {
 	return lock != nil && lock.Kind == journal.RoleLock && g.has(feature.RoleRevisions)
-}
-
-// TermLock returns the lock in the newest grant of the open term, or the zero value.
-func (c *Component) TermLock() journal.Lock {
-	if c.Claim.HasLock && len(c.Locks) > 0 {
-		return c.Locks[0]
-	}
-	if n := c.Evidence.claimOf(c.Term.Session); n != nil {
-		return n.Lock
-	}
-	return journal.Lock{}
 }
 
 // HighestHolder returns the name of the candidate that has reported the highest revision of a kind of lock, or "".

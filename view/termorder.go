@@ -41,17 +41,55 @@ const (
 )
 
 func (k *contest) compare() claimOrder {
-	n, e := &k.claim, k.component.Evidence
-	mayPredateFall := e.hasFallen() && n.Stated < e.FellAt // then its high revision may be one of the old ones
-	switch {
-	case k.component.hasSeenHigherRevision(&n.Lock):
-		return olderClaim
-	case n.hasHigherRevision(k.newest) && !mayPredateFall:
+	n := &k.claim
+	order := k.component.compareRevisions(n, k.newest)
+	if order == unprovenClaim && (k.newest.Session == "" || k.component.Evidence.descends(n, k.newest.Session) || k.isSameHolding) {
 		return newerClaim
-	case k.newest.Session == "", e.descends(n, k.newest.Session), k.isSameHolding:
+	}
+	return order
+}
+
+func (c *Component) compareRevisions(n, newest *claim) claimOrder {
+	mayPredateFall := c.Evidence.hasFallen() && n.Stated < c.Evidence.FellAt // then its high revision may be one of the old ones
+	switch {
+	case c.hasSeenHigherRevision(&n.Lock):
+		return olderClaim
+	case n.hasHigherRevision(newest) && !mayPredateFall:
 		return newerClaim
 	}
 	return unprovenClaim
+}
+
+// Precedence is what a lock's revision proves before its grant is sent. The route lock asks for it, since it sends
+// grants on behalf of a holder, and must hold back those that would win only by being repeated.
+type Precedence struct {
+	Highest           uint64 // of all revisions of the lock's kind
+	IsLower, IsHigher bool   // than that
+	IsComparable      bool   // the newest term has a revision of that kind, or there is none
+	// Wins is set if a new session with this revision is the newest, however long ago its report was made.
+	Wins bool
+
+	HasFallen bool // a lower revision was accepted once, so the lock's store was rebuilt
+	MayFall   bool // a holder with a lower revision keeps reporting
+}
+
+// PrecedenceOf compares a lock with the terms of a component. The lock may be nil.
+func (c *Component) PrecedenceOf(lock *journal.Lock) (p Precedence) {
+	if p.IsComparable = c.Epoch == 0; lock == nil {
+		return p
+	}
+	if known := c.knownLock(lock); known != nil {
+		p.Highest = known.Revision
+	}
+	newest := &claim{Lock: c.NewestLock()}
+	order := c.compareRevisions(&claim{Lock: *lock}, newest)
+	p.IsLower, p.IsHigher, p.HasFallen = order == olderClaim, lock.Revision > p.Highest, c.Evidence.hasFallen()
+	p.MayFall = c.Evidence.find(func(n *claim) bool { return n.Insists != 0 && !n.IsOver }) != nil
+
+	// A backup may lack newer terms.
+	p.IsComparable = p.IsComparable || (lock.Kind == newest.Lock.Kind && !c.IsFromBackup())
+	p.Wins = p.IsComparable && p.IsHigher && (order == newerClaim || c.Epoch == 0)
+	return p
 }
 
 // ground is a reason to accept a claim that is not proven to be newer.
@@ -62,8 +100,12 @@ type ground struct {
 	holds     func(k *contest, wait time.Duration) bool
 }
 
-// longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
-const longestDelay = 5 * time.Minute
+const (
+	// ShortestCorrection is the least time for which a holder must persist against a higher revision.
+	ShortestCorrection = 10 * time.Second
+	// longestDelay is the lag above which reports that keep coming are taken for a wrong clock.
+	longestDelay = 5 * time.Minute
+)
 
 // grounds has the rows of the table in docs/internals/rules.md. One of them is enough.
 var grounds = [...]ground{ //nolint:gochecknoglobals // constant, and read for most grants
@@ -73,7 +115,7 @@ var grounds = [...]ground{ //nolint:gochecknoglobals // constant, and read for m
 	{"KnownSlowClock", unprovenClaim, 2 * clockTolerance, hasKnownSlowClock},
 	{"OlderClient", unprovenClaim, 0, isFromOlderClient},
 	{"Predecessors", olderClaim, 0, followsHigherRevision},
-	{"NewHolderPersists", olderClaim, 10 * time.Second, newHolderPersists},
+	{"NewHolderPersists", olderClaim, ShortestCorrection, newHolderPersists},
 	{"RisingRevisions", olderClaim, time.Minute, revisionsRiseAnew},
 	{"AnyHolderPersists", olderClaim, longestDelay, holderPersists},
 }
@@ -232,6 +274,21 @@ func (c *Component) newestClaim() *claim {
 		start = c.Terms[len(c.Terms)-1]
 	}
 	return &claim{Session: session, Stated: start, Heard: start}
+}
+
+// NewestLock returns the lock in the last grant of the newest term, or the zero value.
+func (c *Component) NewestLock() journal.Lock {
+	if c == nil {
+		return journal.Lock{}
+	}
+	if c.Claim.HasLock && len(c.Locks) > 0 {
+		return c.Locks[0]
+	}
+	session, _ := c.newestTerm()
+	if n := c.Evidence.claimOf(session); n != nil {
+		return n.Lock
+	}
+	return journal.Lock{}
 }
 
 // knownLock returns the highest known revision of a lock's kind, or nil.

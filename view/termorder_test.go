@@ -3,9 +3,11 @@
 package view_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -122,7 +124,13 @@ func (h *trueHistory) deliver() (shown []string) {
 func (h *trueHistory) apply(d delivery) view.Result {
 	r := newRecord(h.t, h.view.Sequence()+1, d.at, d.event)
 	h.records = append(h.records, r)
+	var foreseen view.Precedence
+	if grant, ok := d.event.Data.(*journal.Grant); ok {
+		foreseen = cmp.Or(h.view.Component("g", "web"), &view.Component{}).PrecedenceOf(grant.Lock)
+	}
 	result := h.view.Apply(&r)
+	isOutranked, isDoubted := strings.Contains(result.Reason, "is below"), strings.Contains(result.Reason, "must report again")
+	require.False(h.t, foreseen.Wins && (isOutranked || isDoubted) || isOutranked && !foreseen.IsLower, "%+v: %s", foreseen, result.Reason)
 	h.t.Logf("%s %s %s %s: %s %s", d.at.Sub(epoch), d.event.ID, journal.SessionOf(d.event.Data), d.event.Time.Sub(epoch), result.Verdict, result.Reason)
 	return result
 }

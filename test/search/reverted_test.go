@@ -19,7 +19,7 @@ func TestSearchCanFail(t *testing.T) {
 	for _, c := range []struct{ name, file, old, broken, world, finding string }{
 		{
 			"a late request wins by the revision of a former store", "internal/service/campaign/report_decide.go",
-			"(!f.winsByRevision() || f.rivalLives)", "!f.isHigher()", "report/crash", "a former leader is back",
+			"(!f.winsByRevision() || f.rivalLives)", "!f.order.IsHigher", "report/crash", "a former leader is back",
 		},
 		{
 			"forget leaves the term of a returning leader open", "projector/outlastingterms.go",

@@ -28,9 +28,9 @@ func (r *report) readRoleRevision(g *view.Group, c *view.Component, now time.Tim
 		return
 	}
 	if f.holds() {
-		r.hasOtherRevision = !c.FromObserver() && c.TermLock() != *lock
-		r.hasWonAgain = r.hasOtherRevision && c.TermLock().Kind == lock.Kind && f.isHigher()
-	} else if f.isLower() && g.IsRole(lock) {
+		r.hasOtherRevision = !c.FromObserver() && c.NewestLock() != *lock
+		r.hasWonAgain = r.hasOtherRevision && c.NewestLock().Kind == lock.Kind && f.order.IsHigher
+	} else if f.order.IsLower && g.IsRole(lock) {
 		holder := g.DeferringHolder(c, lock, now)
 		r.isBarred = holder != nil && !g.IsReporting(holder, live)
 	}
