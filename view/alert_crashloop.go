@@ -11,6 +11,16 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
+// crashLoop is this file's part of a [Handover].
+type crashLoop struct {
+	// Failures has the terms that have failed in a row.
+	Failures *failureSeries `json:"failures,omitzero"`
+	// IfOrderly is set while the last of them may still turn out to have stopped in order.
+	IfOrderly *pendingSeries `json:"ifOrderly,omitzero"`
+}
+
+func (c *Component) setFailures(s *failureSeries) { c.mutableHandover().Failures = s }
+
 // rolloutHops is the number of short terms that holders with ever new names may have before they count as restarted.
 const rolloutHops = 3
 

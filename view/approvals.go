@@ -154,9 +154,9 @@ func (f *recordApplier) rejectOrder(d *journal.Reject) judgement {
 		return f.result(Void, why)
 	}
 	if s := f.component.Schedule(); s != nil && s.Sequence == d.Sequence {
-		f.component.Handover.Schedule = nil
+		f.component.endSchedule()
 		if d.Decision != nil && f.group.has(feature.DroppedOrders) && !s.isFulfilledBy(f.component.Term) {
-			f.component.Handover.Dropped = newDroppedOrder("a scheduled transfer", s.Sequence, f.view.time, d.Reason)
+			f.component.noteDropped(newDroppedOrder("a scheduled transfer", s.Sequence, f.view.time, d.Reason))
 		}
 		return f.appliedWithoutVersionBump()
 	}

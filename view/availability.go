@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -64,11 +65,9 @@ func (c *Component) hasMembers() bool {
 // wantSuccessor keeps a component in need of a leader until one works, or its election ends.
 // Rule Wanted does so without being told, so that only the date of the vacancy is noted.
 func (f *recordApplier) wantSuccessor(c *Component) {
-	h := c.mutableHandover()
-	if h.Vacancy == nil {
-		h.Vacancy = &Vacancy{RecordedAt: f.view.time}
-	}
-	h.Vacancy.IsWanted = !f.group.has(feature.WantedLeaders)
+	v := *cmp.Or(c.handoverState().Vacancy, &Vacancy{RecordedAt: f.view.time})
+	v.IsWanted = !f.group.has(feature.WantedLeaders)
+	c.setVacancy(&v)
 }
 
 // noteIntention takes what the reason of a revoke says about a successor in an external election.
@@ -79,12 +78,12 @@ func (f *recordApplier) noteIntention(d *journal.Revoke) {
 	}
 	switch {
 	case d.Reason == reasonJobFinished:
-		c.mutableHandover().Vacancy = &Vacancy{End: journal.EndFinished, RecordedAt: f.view.time}
+		c.setVacancy(&Vacancy{End: journal.EndFinished, RecordedAt: f.view.time})
 	case d.Reason != reasonShutdown && c.Term.Began == 0: // it has failed to start
 		f.wantSuccessor(c)
 	case (d.Reason == reasonReleased || d.Reason == reasonYielded) && c.hasMembers() && c.vacancy().End == "":
 		// A release is no goodbye, but the leaves of all members can make it one.
-		c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, IsWanted: c.vacancy().IsWanted}
+		c.setVacancy(&Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, IsWanted: c.vacancy().IsWanted})
 	}
 }
 

@@ -42,7 +42,9 @@ func (f *recordApplier) endRefusedElections(k *Candidate) {
 			continue // it has not waited for the policy
 		}
 		if c.Epoch == 0 && !c.HasCandidates() && c.observedLock() == nil && !c.hasObserverNotes() {
-			c.mutableHandover().EndedAt = cmp.Or(c.LeaderlessSince, f.view.time)
+			c.setEnded(cmp.Or(c.LeaderlessSince, f.view.time))
 		}
 	}
 }
+
+func (c *Component) dropConflict() { c.Handover.Conflict = "" }

@@ -45,7 +45,9 @@ func fillDates(key string, v reflect.Value, dates map[string]int64) {
 		v.SetMapIndex(reflect.Zero(v.Type().Key()), element)
 	case kind == reflect.Struct && v.Type().PkgPath() == reflect.TypeFor[View]().PkgPath(): // others are parts of events
 		for field, value := range v.Fields() {
-			if field.IsExported() && field.Tag.Get("clock") != "-" {
+			if field.Anonymous && !field.IsExported() {
+				fillDates(key, value, dates)
+			} else if field.IsExported() && field.Tag.Get("clock") != "-" {
 				fillDates(key+"."+field.Name, value, dates)
 			}
 		}

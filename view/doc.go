@@ -25,7 +25,7 @@
 //
 // Most topics have both halves of a rule: methods of recordApplier apply a record, and methods of decider propose one.
 //
-//	state         state, view, snapshot, validate, hash, termindex, timestamp, parked, excerpt, dryrun, trail, verdictlog
+//	state         state, handover, view, snapshot, validate, hash, termindex, timestamp, parked, excerpt, dryrun, trail, verdictlog
 //	deciding      decide, ruletable, workqueue, batches, liveness
 //	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, earlyconfirm, lateterm, twoholders, conflict
 //	candidates    membership, absentqueue, fitness, obstacles, silence, departure, failures, failingterms

@@ -92,7 +92,7 @@ func (f *recordApplier) noteStopReason(c *Component, reason string) {
 		return
 	}
 	if c.vacancy().StoppedBy.IsZero() {
-		c.mutableHandover().Vacancy = &Vacancy{End: end, RecordedAt: f.view.time, NeededSince: c.vacancy().NeededSince}
+		c.setVacancy(&Vacancy{End: end, RecordedAt: f.view.time, NeededSince: c.vacancy().NeededSince})
 	}
 }
 
@@ -107,7 +107,7 @@ func (f *recordApplier) countFailure(c *Component, report string) {
 		return
 	}
 	if h.Failures == nil || t.workTime() >= f.group.settleTime() || f.group.wasBlindSince(c, h.Failures.Last) {
-		h.Failures = &failureSeries{Since: t.StoppedAt()}
+		c.setFailures(&failureSeries{Since: t.StoppedAt()})
 	}
 	s := h.Failures
 	s.Last, s.Epoch, s.Report = t.StoppedAt(), t.Epoch, report

@@ -12,6 +12,12 @@ import (
 // takeover switches that on, and each removal is a decision with a record, so all instances
 // and every replay agree. Epochs are sequences, so a name that returns needs no tombstone.
 
+// usage is this file's part of a [Handover].
+type usage struct {
+	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
+	isForgotten bool
+}
+
 const maxForgottenAtOnce = 100 // candidates
 
 // ForgetAfter returns the time after which the view forgets, or 0 if it doesn't.

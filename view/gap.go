@@ -21,6 +21,14 @@ import (
 // Component.LeaderlessSince is its start, and [Component.LeaderlessUntil] its
 // end. Everything that reports downtime reads these two.
 
+// gapEvidence is this file's part of a [Handover].
+type gapEvidence struct {
+	// Vacancy tells how the last leader was lost, until the next one works.
+	Vacancy *Vacancy `json:"vacancy,omitzero"`
+	// EndedAt is the time at which the election has ended, or zero.
+	EndedAt time.Time `json:"endedAt,omitzero"`
+}
+
 // Vacancy tells how a component has lost its leader.
 type Vacancy struct {
 	End        string    `json:"end"` // see [journal.EndLapsed]
@@ -141,6 +149,27 @@ func (c *Component) vacancy() *Vacancy {
 	return c.Handover.Vacancy
 }
 
+// setVacancy replaces what is known about the loss of the leader. v may be nil.
+func (c *Component) setVacancy(v *Vacancy) { c.mutableHandover().Vacancy = v }
+
+// openGap begins a gap, unless one is open.
+func (c *Component) openGap(since time.Time) {
+	if c.LeaderlessSince.IsZero() {
+		c.LeaderlessSince = since
+	}
+}
+
+func (c *Component) closeGap() { c.LeaderlessSince = time.Time{} }
+
+// redateGap is for better evidence of when a gap has begun. The zero time means that none has.
+func (c *Component) redateGap(since time.Time) {
+	c.closeGap()
+	c.openGap(since)
+}
+
+// setEnded sets the time at which the election has ended. The zero time continues it.
+func (c *Component) setEnded(at time.Time) { c.mutableHandover().EndedAt = at }
+
 // beginWork notes that the holder of the open term works from a time on.
 func (f *recordApplier) beginWork(c *Component, at time.Time) {
 	if !f.group.has(feature.Downtime) {
@@ -170,9 +199,7 @@ func (f *recordApplier) stopWork(c *Component, at time.Time) {
 	if c.endSilence(at); t.Notes != nil {
 		t.Notes.Unvouched = nil
 	}
-	if c.LeaderlessSince.IsZero() {
-		c.LeaderlessSince = at
-	}
+	c.openGap(at)
 }
 
 // latestOwnStop returns the time up to which a recorded stop is better than an observer's date for the end of
@@ -192,7 +219,8 @@ func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
 	if stopped := c.Term.StoppedAt(); !stopped.After(lost) || !stopped.Equal(c.LeaderlessSince) {
 		return
 	}
-	c.Term.Stopped, c.LeaderlessSince = 0, time.Time{}
+	c.Term.Stopped = 0
+	c.closeGap()
 	if hasLapsed && c.vacancy().End == journal.EndReleased {
 		c.Handover.Vacancy = nil
 	}
@@ -213,7 +241,7 @@ func (f *recordApplier) stopTermsAtLeave(k *Candidate, reason string) {
 			f.noteStopReason(c, reason)
 		}
 		if f.group.has(feature.Downtime) && c.vacancy().End == "" && c.vacancy().StoppedBy.IsZero() && c.Term.Incarnation == k.Incarnation {
-			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, IsWanted: c.vacancy().IsWanted}
+			c.setVacancy(&Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, IsWanted: c.vacancy().IsWanted})
 		}
 	}
 }
@@ -239,7 +267,7 @@ func (f *recordApplier) applyObservedState(d *journal.Ready) {
 	c.Term.mutableNotes().UnfitStandbys = d.UnfitStandbys
 	if !d.Ready {
 		f.stopWork(c, f.occurredAt)
-		c.mutableHandover().Vacancy = &Vacancy{End: journal.EndUnmeasured, RecordedAt: f.view.time}
+		c.setVacancy(&Vacancy{End: journal.EndUnmeasured, RecordedAt: f.view.time})
 	} else if c.Term.Stopped != 0 && !c.Term.Released {
 		f.beginWork(c, f.occurredAt)
 	}
@@ -274,7 +302,7 @@ func (f *recordApplier) noteVacancy(d *journal.Revoke) {
 	}
 	isLate := d.Decision == nil && c.Term.StoppedAt().Before(f.view.time)
 	if v.End != "" || !v.StoppedBy.IsZero() || isLate || c.FromObserver() {
-		c.mutableHandover().Vacancy = new(v)
+		c.setVacancy(new(v))
 	}
 	if v.End == journal.EndDeleted {
 		f.noteDeletion()
@@ -390,19 +418,19 @@ func (g *Group) isRetired(c *Component) bool {
 func (f *recordApplier) endElection() {
 	c := f.component
 	c.forgetLockUse()
-	if c.need().IsEndInferred {
-		c.Handover.Need.IsEndInferred = false
-	}
+	c.dropInferredEnd()
 	if !f.group.has(feature.ElectionEnd) || c.HasEnded() {
 		return
 	}
-	h := c.mutableHandover()
 	f.markEnded(c, cmp.Or(f.group.unwantedSince(c), maxTime(f.occurredAt, c.LeaderlessSince)))
-	h.Vacancy, h.Failures, h.Job, h.Conflict = nil, nil, f.group.jobAfterEnd(c), ""
+	f.group.endJob(c)
+	c.setVacancy(nil)
+	c.setFailures(nil)
+	c.dropConflict()
 }
 
 func (f *recordApplier) markEnded(c *Component, at time.Time) {
-	c.mutableHandover().EndedAt = at
+	c.setEnded(at)
 	f.view.queue.add(f.group, nil) // nobody misses its candidates any more
 	if c.Term != nil && c.LacksSigns() && f.group.has(feature.Availability) {
 		f.markOvertaken(c) // or a reinstall would find the dead leader still in office
@@ -421,8 +449,8 @@ func (f *recordApplier) reopen(c *Component) {
 	if f.group.isRetired(c) {
 		f.view.queue.add(f.group, nil) // its candidates count again
 	}
-	if c.Handover.Need = nil; c.HasEnded() {
-		c.Handover.EndedAt = time.Time{}
+	if c.dropNeed(); c.HasEnded() {
+		c.setEnded(time.Time{})
 		c.Terms = keepNewest(c.Terms, 1)
 	}
 }

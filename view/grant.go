@@ -87,7 +87,7 @@ func (f *recordApplier) beginTerm(d *journal.Grant, observed bool, origin termOr
 		c.Term.mutableNotes().Follows = d.Follows
 	}
 	if observed != c.FromObserver() {
-		c.mutableHandover().FromObserver = observed
+		c.setFromObserver(observed)
 	}
 	if d.Decision != nil {
 		f.markElectedByJournald()

@@ -56,7 +56,7 @@ func (f *recordApplier) followGuardedWork(d *journal.Watch, previous *journal.Le
 	case showsTerm(previous) && (d.Entry == nil || (previousHolder != "" && d.Holder != previousHolder)):
 		hasLapsed := t.Stopped == 0 && !d.LastRenewal.IsZero()
 		if hasLapsed {
-			c.mutableHandover().Vacancy = &Vacancy{End: journal.EndLapsed, RecordedAt: f.view.time, StoppedBy: f.view.time}
+			c.setVacancy(&Vacancy{End: journal.EndLapsed, RecordedAt: f.view.time, StoppedBy: f.view.time})
 		}
 		f.stopWork(c, cmp.Or(d.LastRenewal, f.view.time))
 		f.wantSuccessor(c)

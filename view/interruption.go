@@ -44,7 +44,7 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 		// An interruption names a component if the observer continues terms
 		// that were imported from another system's history. From now on, the
 		// component's terms count as observed.
-		f.component.mutableHandover().FromObserver = true
+		f.component.setFromObserver(true)
 	}
 
 	current := Interruption{Observer: d.Target, Since: d.Since.UTC()}
@@ -78,12 +78,6 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
-// observedHandover returns the state for an observer's note. A component that it has found is the observer's.
-func (c *Component) observedHandover() *Handover {
-	h := c.mutableHandover()
-	h.FromObserver = h.FromObserver || c.Epoch == 0
-	return h
-}
 
 // applyVacancy handles an observer's word that a component has no leader (rule FirstLook).
 func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
@@ -94,8 +88,8 @@ func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
 		f.noteDeletion()
 	case h.Vacancy == nil:
 		f.reopen(c)
-		h.Vacancy = &Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time}
-		c.LeaderlessSince = minTime(d.Since.UTC(), f.view.time)
+		c.setVacancy(&Vacancy{End: d.Vacant, Observer: d.Target, RecordedAt: f.view.time})
+		c.redateGap(minTime(d.Since.UTC(), f.view.time))
 		f.noteLockEnd(d.Vacant)
 	}
 	return nil
@@ -237,4 +231,26 @@ func (c *Component) LastSilence(p Period) time.Time {
 		}
 	}
 	return time.Time{}
+}
+
+func (c *Component) beginInterruption(observer string, since time.Time, reason string) {
+	h := c.mutableHandover()
+	if n := len(h.Interruptions); n > 0 {
+		since = maxTime(since, h.Interruptions[n-1].Until)
+	}
+	i := Interruption{Observer: observer, Since: maxTime(since, c.Term.Since).UTC(), Reason: reason}
+	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
+}
+
+// endSilence ends the unknown time of a silent or unvouched leader, if there is one. Nothing is left of it
+// if the leader turns out to have stopped at its last sign.
+func (c *Component) endSilence(at time.Time) {
+	if !c.LacksSigns() {
+		return
+	}
+	if i := c.OpenInterruption(); at.Sub(i.Since) > clockTolerance/2 {
+		i.Until = at
+		return
+	}
+	c.Handover.Interruptions = c.Handover.Interruptions[:len(c.Handover.Interruptions)-1]
 }

@@ -322,13 +322,13 @@ func (j *jobState) keptUntil() time.Time {
 	return j.usedPeriod(j.Tick).Add(time.Duration(j.Tick.OncePer))
 }
 
-// jobAfterEnd returns what outlasts the end of an election: the period of the last run, or the next tick would repeat that.
-func (g *Group) jobAfterEnd(c *Component) *jobState {
+// endJob keeps only what outlasts the end of an election: the period of the last run, or the next tick would repeat that.
+func (g *Group) endJob(c *Component) {
 	j := c.job()
-	if j == nil || !g.has(feature.JobDeadlines) {
-		return nil
+	if c.Handover.Job = nil; j == nil || !g.has(feature.JobDeadlines) {
+		return
 	}
-	return &jobState{
+	c.Handover.Job = &jobState{
 		Candidate: j.Candidate, Confirmed: j.Confirmed, Began: j.Began, Tick: j.Tick, IsEarly: j.IsEarly, IsByTick: j.IsByTick,
 		IsService: true, HasOutlastedEnd: true,
 	}

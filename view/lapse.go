@@ -30,7 +30,8 @@ func (f *recordApplier) applyLapse(d *journal.Watch) *LateGap {
 	case t.Began == 0:
 	case t.Stopped == 0:
 		f.stopWork(c, d.Since)
-		t.mutableNotes().Lapsed, c.mutableHandover().Vacancy = true, &gap.Vacancy
+		t.mutableNotes().Lapsed = true
+		c.setVacancy(&gap.Vacancy)
 	case c.backdateStop(gap, &t.Stopped, maxTime(d.Since, t.Began.time())):
 		t.mutableNotes().Lapsed, gap.Candidate = true, t.Candidate
 		return gap
@@ -46,7 +47,8 @@ func (c *Component) backdateStop(gap *LateGap, stop *timestamp, to time.Time) bo
 	}
 	gap.Period, *stop = Period{Since: to.UTC(), Until: stop.time()}, timestampOf(to)
 	if c.LeaderlessSince.Equal(gap.Until) {
-		c.LeaderlessSince, c.mutableHandover().Vacancy = gap.Since, new(gap.Vacancy)
+		c.redateGap(gap.Since)
+		c.setVacancy(new(gap.Vacancy))
 	}
 	return true
 }

@@ -14,6 +14,12 @@ import (
 // A grant that arrives after its successor's opens no term, since epochs must rise. But its holder
 // has led, so the history gets it between its neighbors, by the times that it states (rule LateTerm).
 
+// lateTerms has the terms of rule LateTerm, the oldest first, and the sessions that may become one.
+type lateTerms struct {
+	Late        []LateSession `json:"late,omitempty"`
+	LateReports []LateSession `json:"lateReports,omitempty"`
+}
+
 const (
 	maxLateReports    = 16 // sessions whose reports wait for the rest
 	maxTermsAfterLate = 24 // a late term is placed among this many of the newest
@@ -146,7 +152,7 @@ func isVoluntary(reason string) bool {
 // beginGapAfter shortens the present downtime, within which a leader has turned out to have worked.
 func (f *recordApplier) beginGapAfter(s *Session) {
 	if c := f.component; f.group.has(feature.Availability) && !c.LeaderlessSince.IsZero() {
-		c.LeaderlessSince = maxTime(c.LeaderlessSince, s.Until.time())
+		c.redateGap(maxTime(c.LeaderlessSince, s.Until.time()))
 	}
 }
 

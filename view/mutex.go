@@ -55,7 +55,9 @@ func (f *recordApplier) applyLockNote(d *journal.Watch) {
 	case d.Use == journal.UseExcluded && c.Term == nil:
 		f.endElection()
 	case d.Obstacle != "" && h.Vacancy != nil:
-		h.Vacancy.Obstacle = d.Obstacle
+		v := *h.Vacancy
+		v.Obstacle = d.Obstacle
+		f.component.setVacancy(&v)
 	}
 }
 

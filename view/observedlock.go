@@ -11,6 +11,17 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
+// observation is what an observer has seen of an election.
+type observation struct {
+	// ObservedLock is the state of the election's lock, as an observer last saw it. It is set only if the service
+	// also reports its own terms, so that the two sources can be compared.
+	ObservedLock *ObservedLock `json:"observedLock,omitzero"`
+	// LockHasNames is set once the lock has shown the name of a candidate.
+	LockHasNames bool `json:"lockHasNames,omitzero"`
+	// FromObserver is set if an observer records the terms.
+	FromObserver bool `json:"fromObserver,omitzero"`
+}
+
 // ObservedLock is the last known state of an election lock, such as a
 // Kubernetes Lease.
 //
@@ -154,14 +165,16 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c, old := f.component, *f.component.Term
 	before, leaderlessSince := *c.handoverState(), c.LeaderlessSince
 	c.markOver(old.Session)
-	c.mutableHandover().Failures = nil // a new name is no short term
+	c.setFailures(nil) // a new name is no short term
 	f.supersedeTerm(d.Candidate, originVouched)
 	c.Sessions[len(c.Sessions)-1] = Session{ID: old.Session, Candidate: old.Candidate, idSuffix: sessionIDSuffix(old.Session)}
 	if d.Session == old.Session {
 		c.Sessions = c.Sessions[:len(c.Sessions)-1]
 	}
-	c.mutableHandover().Told, c.Handover.Released, c.Handover.Failures = before.Told, before.Released, before.Failures
-	c.Terms, c.LeaderlessSince = c.Terms[:len(c.Terms)-1], leaderlessSince
+	c.Terms = c.Terms[:len(c.Terms)-1]
+	c.setLastStop(before.lastStop)
+	c.setFailures(before.Failures)
+	c.redateGap(leaderlessSince)
 
 	f.openTerm(d.Candidate, d.Session)
 	if d.Session == old.Session && f.group.has(feature.RenamedHolder) {
@@ -179,4 +192,13 @@ func (f *recordApplier) renameTerm(d *journal.Grant) {
 	c.Term.mutableNotes().Continues, c.Term.Notes.RecordedAt = old.Epoch, f.view.time
 	c.Term.Notes.Wait = old.notes().Wait
 	c.Terms[len(c.Terms)-1] = timestampOf(old.Since)
+}
+
+func (c *Component) setFromObserver(isObserved bool) { c.mutableHandover().FromObserver = isObserved }
+
+// observedHandover returns the state for an observer's note. A component that it has found is the observer's.
+func (c *Component) observedHandover() *Handover {
+	h := c.mutableHandover()
+	h.FromObserver = h.FromObserver || c.Epoch == 0
+	return h
 }

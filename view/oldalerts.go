@@ -106,7 +106,7 @@ func (d *decider) hasLapsedBeforeWork() bool {
 // endFailureSeries is called at the end of the open term. One that has worked and not failed ends the series.
 func (c *Component) endFailureSeries() {
 	if h := c.Handover; h != nil && h.Failures != nil && h.Failures.Epoch != c.Term.Epoch && c.Term.Began != 0 {
-		h.Failures = nil
+		c.setFailures(nil)
 	}
 }
 
@@ -270,10 +270,10 @@ func (f *recordApplier) takeFactsOfAlert(d *journal.Alert) {
 	if !d.Renewed.IsZero() && c.Term != nil && c.Term.Stopped == 0 && f.group.has(feature.Downtime) {
 		f.stopWork(c, cmp.Or(d.Proven, d.Renewed))
 		c.Term.mutableNotes().Lapsed = true
-		c.mutableHandover().Vacancy = &Vacancy{
+		c.setVacancy(&Vacancy{
 			End: cmp.Or(d.End, journal.EndLapsed), RecordedAt: f.view.time,
 			StoppedBy: d.Renewed.Add(time.Duration(f.group.Policy.Lease.Duration)).UTC(),
-		}
+		})
 	}
 }
 

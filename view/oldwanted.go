@@ -57,7 +57,7 @@ func (g *Group) assumeDemand(c *Component, now time.Time, isImport bool) {
 	if isImport && g.recordedDemand(c) == unused {
 		down = time.Time{} // its gap has ended with the log
 	}
-	c.LeaderlessSince = down
+	c.redateGap(down)
 }
 
 // updateLeaderless sets or resets the time since which a component needs a leader and has none.
@@ -66,9 +66,9 @@ func (c *Component) updateLeaderless(g *Group, now time.Time) {
 	hasLeader := t != nil && !t.Released && g.HolderLeft(t) == 0 && (!g.has(feature.Downtime) || g.isWorking(t))
 	switch {
 	case hasLeader, !g.needsLeader(c), g.hasObservedLeader(c):
-		c.LeaderlessSince = time.Time{}
-	case c.LeaderlessSince.IsZero():
-		c.LeaderlessSince = now
+		c.closeGap()
+	default:
+		c.openGap(now)
 	}
 }
 
@@ -122,7 +122,7 @@ func (f *recordApplier) noteContender(c *Component) {
 		v.NeededSince = f.view.time
 	case !f.group.has(feature.Availability):
 	case v.End == journal.EndFinished && !c.FromObserver():
-		c.Handover.Vacancy = nil
+		c.setVacancy(nil)
 	case v.End == journal.EndFinished, v.End == journal.EndAbandoned:
 		v.NeededSince = f.view.time
 	}
@@ -135,7 +135,9 @@ func (f *recordApplier) noteGoodbye(c *Component, reason string) {
 	case journal.IsFailure(reason):
 		f.wantSuccessor(c)
 	case f.occurredAt.Sub(c.LeaderlessSince) > lateReportsWithin: // it has waited, and has not just stopped with the leader
-		c.Handover.Vacancy.LeftAt = f.occurredAt
+		left := c.Vacancy()
+		left.LeftAt = f.occurredAt
+		c.setVacancy(&left)
 	}
 }
 
@@ -180,14 +182,14 @@ func (f *recordApplier) resumeVacancy() {
 	c, v := f.component, f.component.Vacancy()
 	if c.HasEnded() {
 		f.reopen(c)
-		c.LeaderlessSince = f.occurredAt
+		c.redateGap(f.occurredAt)
 		v = Vacancy{End: journal.EndReleased, RecordedAt: f.view.time, NeededSince: f.occurredAt}
 	}
 	if v.End == journal.EndAbandoned {
 		v.End = journal.EndLapsed
 	}
 	v.IsWanted = true
-	c.Handover.Vacancy = &v
+	c.setVacancy(&v)
 }
 
 // isLeftover reports whether a lock was out of use at the first look, and nothing shows that it needs a holder.
@@ -219,7 +221,7 @@ func (f *recordApplier) noteCleared(d *journal.Revoke) {
 	}
 	if isLoss && !c.HasCandidates() && f.group.has(feature.Failures) && !f.group.has(feature.WantedLeaders) {
 		v.IsCleared, v.RecordedAt = true, f.view.time
-		c.mutableHandover().Vacancy = new(v)
+		c.setVacancy(new(v))
 	}
 }
 

@@ -13,6 +13,22 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
+// pendingOrders has an operator's orders for a component.
+type pendingOrders struct {
+	// Transfer has not been carried out yet.
+	Transfer *Transfer `json:"transfer,omitzero"`
+	// Schedule is a transfer that waits for its time.
+	Schedule *Schedule `json:"schedule,omitzero" owner:"schedule.go"`
+	// Dropped is the last of these orders, if journald has given it up.
+	Dropped *droppedOrder `json:"dropped,omitzero"`
+	// ForcedTo is the candidate that must lead next after a forced transfer.
+	ForcedTo string `json:"forcedTo,omitzero"`
+}
+
+func (c *Component) endTransfer()                { c.Handover.Transfer = nil }
+func (c *Component) noteDropped(o *droppedOrder) { c.mutableHandover().Dropped = o }
+func (c *Component) forceNext(candidate string)  { c.mutableHandover().ForcedTo = candidate }
+
 // applyTransfer applies an operator's order to move leadership, or rejects it
 // if it can't be carried out (rule Transfer).
 //

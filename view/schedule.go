@@ -69,7 +69,7 @@ func (f *recordApplier) applySchedule(d *journal.Schedule) judgement {
 		Sequence: f.record.Sequence, At: d.At.UTC(), From: f.component.Term.Candidate,
 		To: d.To, Force: d.Force, Actor: d.Actor, Reason: d.Reason,
 	}
-	f.component.Handover.Dropped = nil
+	f.component.noteDropped(nil)
 	return f.appliedWithoutVersionBump()
 }
 
@@ -82,7 +82,7 @@ func (f *recordApplier) applyScheduledTransfer(d *journal.Transfer) (result judg
 	} else if !f.component.Schedule().IsCauseOf(d.Decision) {
 		result = f.result(Void, "its schedule was canceled")
 	} else if result = f.applyTransfer(d); result.Verdict == Applied {
-		f.component.Handover.Schedule = nil
+		f.component.endSchedule()
 	}
 	f.raisesGroupVersion = raisesVersion && (result.Verdict != Void || !f.group.has(feature.VoidSchedules))
 	return result
@@ -118,3 +118,5 @@ func (d *decider) decideSchedule() {
 		decide(&journal.Transfer{To: s.To, Force: s.Force, Order: journal.Order{Actor: s.Actor, Reason: s.Reason}})
 	}
 }
+
+func (c *Component) endSchedule() { c.Handover.Schedule = nil }

@@ -6,6 +6,12 @@ import (
 	"slices"
 )
 
+// lastStop has the sequences of the yield that told the previous leader to step down, and of its release. Each may be 0.
+type lastStop struct {
+	Told     uint64 `json:"told,omitzero"`
+	Released uint64 `json:"released,omitzero"`
+}
+
 // endedSession returns the ended or refused session with the given id, or nil.
 //
 // A session identifies one grant of leadership. Events can arrive late or
@@ -166,3 +172,5 @@ func (c *Component) TermHistory() (terms []Session, older bool) {
 	}
 	return terms, len(c.Sessions) >= maxSessions
 }
+
+func (c *Component) setLastStop(s lastStop) { c.mutableHandover().lastStop = s }

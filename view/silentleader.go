@@ -320,27 +320,7 @@ func (g *Group) beginSilence(c *Component, since time.Time) {
 	}
 }
 
-func (c *Component) beginInterruption(observer string, since time.Time, reason string) {
-	h := c.mutableHandover()
-	if n := len(h.Interruptions); n > 0 {
-		since = maxTime(since, h.Interruptions[n-1].Until)
-	}
-	i := Interruption{Observer: observer, Since: maxTime(since, c.Term.Since).UTC(), Reason: reason}
-	h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
-}
 
-// endSilence ends the unknown time of a silent or unvouched leader, if there is one. Nothing is left of it
-// if the leader turns out to have stopped at its last sign.
-func (c *Component) endSilence(at time.Time) {
-	if !c.LacksSigns() {
-		return
-	}
-	if i := c.OpenInterruption(); at.Sub(i.Since) > clockTolerance/2 {
-		i.Until = at
-		return
-	}
-	c.Handover.Interruptions = c.Handover.Interruptions[:len(c.Handover.Interruptions)-1]
-}
 
 // replaceSilentLeader opens the term of a grant. That shows that the silent leader has lost
 // its lock, so the unknown time becomes a gap with the grant as its bound (rule Downtime).

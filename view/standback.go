@@ -111,3 +111,5 @@ func (g *Group) gapBeforeTerm(c *Component) time.Time {
 	}
 	return time.Time{}
 }
+
+func (c *Component) setSuccessor(y *Yield) { c.mutableHandover().Successor = y }

@@ -143,7 +143,7 @@ func (x *termIndex) addTermOverlap(candidate string, c *Component) {
 
 // forget removes a component without a term.
 func (x *termIndex) forget(c *Component) {
-	c.mutableHandover().Stopping = nil
+	c.dropStopping()
 	x.updateStoppingLeaders(c)
 	for i := range c.Sessions {
 		name := c.Sessions[i].Candidate

@@ -28,6 +28,12 @@ import (
 // The leader info for the targets changes with confirmations and withdrawals,
 // not with the phase.
 
+// formerLeaders has those that may not have stopped their work yet (rule StopTimeout).
+type formerLeaders struct {
+	Stopping []Stopping `json:"stopping,omitempty"`
+	Overlaps []Overlap  `json:"overlaps,omitempty"`
+}
+
 // openTerm starts a term. Its epoch is the sequence of the current record.
 func (f *recordApplier) openTerm(candidate, session string) {
 	c := f.component
@@ -45,7 +51,7 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		f.beginWork(c, term.Since)
 	default:
 		f.noteContender(c)
-		c.LeaderlessSince = cmp.Or(c.LeaderlessSince, term.Since)
+		c.openGap(term.Since)
 	}
 	f.reopen(c)
 	if f.group.has(feature.Downtime) && !term.Since.Equal(f.view.time) && f.view.time.Sub(term.Since) > clockTolerance {
@@ -70,9 +76,9 @@ func (f *recordApplier) openTerm(candidate, session string) {
 		// be told to yield again right away.
 		passes := holder != nil && holder.Rank == healthPass && !holder.lastHealthRunFailed
 		term.Forced = h.ForcedTo == candidate && !passes
-		h.Transfer = nil
-		h.ForcedTo = ""
-		h.Successor = nil
+		c.endTransfer()
+		c.forceNext("")
+		c.setSuccessor(nil)
 	}
 
 	c.Epoch = f.record.Sequence
@@ -212,10 +218,10 @@ func (f *recordApplier) closeTerm() {
 		return
 	}
 	if y.Forced {
-		c.mutableHandover().ForcedTo = y.To
+		c.forceNext(y.To)
 	}
 	if f.group.has(feature.SteeredElector) && y.To != "" && y.To != t.Candidate {
-		c.mutableHandover().Successor = y
+		c.setSuccessor(y)
 	}
 	if holder := f.group.Candidates[t.Candidate]; holder != nil {
 		f.noteDrained(holder, y)
@@ -505,7 +511,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 		f.noteLockEnd(d.End)
 		f.noteMutexEnd(d)
 	} else if ended.Before(f.view.time) {
-		c.LeaderlessSince = ended
+		c.redateGap(ended)
 	}
 
 	f.closeTerm()
@@ -616,8 +622,9 @@ func (f *recordApplier) applyWithdraw(d *journal.Withdraw) judgement {
 	}
 
 	f.setIntent(nil)
-	if c.vacancy().IsCleared {
-		c.Handover.Vacancy.IsCleared = false
+	if v := c.Vacancy(); v.IsCleared {
+		v.IsCleared = false
+		c.setVacancy(new(v))
 	}
 	// The projector withdraws leader info only when a guarded system has
 	// stopped (rule SystemStopped).
@@ -649,3 +656,26 @@ func keepNewest[T any](list []T, n int) []T {
 	}
 	return list
 }
+
+// endOverlappingTermsOf records that the superseded terms of a candidate have
+// ended: its process was replaced by a new one. It may have led components that
+// it has not joined for.
+func (f *recordApplier) endOverlappingTermsOf(k *Candidate) {
+	if !f.group.has(feature.RestartedCandidate) {
+		return
+	}
+	for c := range f.group.index.overlapsByCandidate[k.Name] {
+		before := len(c.Handover.Overlaps)
+		c.Handover.Overlaps = slices.DeleteFunc(c.Handover.Overlaps, func(o Overlap) bool {
+			s := c.endedSession(o.Session)
+			return s != nil && s.Candidate == k.Name
+		})
+		// An index that was rebuilt from a snapshot lacks the overlaps that had ended.
+		if len(c.Handover.Overlaps) < before || !f.group.has(feature.EndedOverlaps) {
+			f.affectedComponents = append(f.affectedComponents, c)
+		}
+	}
+	delete(f.group.index.overlapsByCandidate, k.Name)
+}
+
+func (c *Component) dropStopping() { c.mutableHandover().Stopping = nil }

@@ -8,6 +8,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
+// rivals is this file's part of a [Handover].
+type rivals struct {
+	Twin     twin      `json:"twin,omitzero"`
+	Disputes []dispute `json:"disputes,omitempty" owner:"alert_twoholders.go"`
+}
+
 // reasonStillHolds marks the ready event of a process that reports the lock beside a living leader.
 const reasonStillHolds = "still-holds-lock"
 

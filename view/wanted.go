@@ -124,6 +124,14 @@ func (c *Component) changeNeed(at time.Time) *need {
 	return h.Need
 }
 
+func (c *Component) dropNeed() { c.Handover.Need = nil }
+
+func (c *Component) dropInferredEnd() {
+	if c.need().IsEndInferred {
+		c.Handover.Need.IsEndInferred = false
+	}
+}
+
 // noteLockEnd takes the evidence in an observer's word for a free lock.
 func (f *recordApplier) noteLockEnd(end string) {
 	switch c := f.component; {
@@ -198,7 +206,7 @@ func (f *recordApplier) followDemand(c *Component) {
 	g := f.group
 	isLed := g.isLed(c) || g.hasObservedLeader(c)
 	if isLed && !c.IsSilent() {
-		c.LeaderlessSince = time.Time{}
+		c.closeGap()
 		f.noteContention(c)
 		if w := c.handoverState().Workload; w != nil && w.Epoch != 0 {
 			w.Epoch, w.IsWanted = 0, false // it was read for a gap that is over
@@ -209,12 +217,13 @@ func (f *recordApplier) followDemand(c *Component) {
 	demand := g.recordedDemand(c)
 	if demand == wanted {
 		if c.HasEnded() {
-			c.Handover.EndedAt, c.Handover.Need.IsEndInferred = time.Time{}, false
+			c.setEnded(time.Time{})
+			c.dropInferredEnd()
 			f.view.queue.add(g, nil)
 		}
 		isFirstLook := c.Epoch == 0 && c.OpenInterruption() != nil // its outcome may be a term in the past
-		if !g.isLed(c) && c.LeaderlessSince.IsZero() && !isFirstLook {
-			c.LeaderlessSince = f.view.time
+		if !g.isLed(c) && !isFirstLook {
+			c.openGap(f.view.time)
 		}
 		return
 	}
@@ -225,7 +234,7 @@ func (f *recordApplier) followDemand(c *Component) {
 		f.markEnded(c, c.changeNeed(f.evidenceDate()).ChangedAt)
 		c.Handover.Need.IsEndInferred = true
 	}
-	c.LeaderlessSince = time.Time{}
+	c.closeGap()
 }
 
 // evidenceDate returns the time from which the record shows that no leader is wanted.

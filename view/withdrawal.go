@@ -81,7 +81,7 @@ func (f *recordApplier) rejectTransfer(d *journal.Reject) judgement {
 	if f.group.withdrawableYield(c) != nil {
 		f.withdrawYield(c)
 	} else {
-		c.Handover.Transfer = nil
+		c.endTransfer()
 	}
 	dropped := f.noteWithdrawal(c, d.Sequence, why)
 	dropped.IsCanceled, dropped.IsExpired = d.Decision == nil, d.Decision != nil
@@ -108,7 +108,7 @@ func (f *recordApplier) withdrawYield(c *Component) {
 	}
 	for _, other := range f.group.Components { // see steerSharedElection
 		if copied := other.handoverState().Successor; copied != nil && copied.Sequence == y.Sequence {
-			other.Handover.Successor = nil
+			other.setSuccessor(nil)
 			f.affectedComponents = append(f.affectedComponents, other)
 		}
 	}
@@ -117,6 +117,6 @@ func (f *recordApplier) withdrawYield(c *Component) {
 func (f *recordApplier) noteWithdrawal(c *Component, order uint64, why string) *droppedOrder {
 	dropped := newDroppedOrder("a transfer", order, f.view.time, why)
 	dropped.WithdrawnBy = f.record.Sequence
-	c.mutableHandover().Dropped = dropped
+	c.noteDropped(dropped)
 	return dropped
 }

@@ -69,7 +69,10 @@ func (f *recordApplier) noteWorkloadVerdict(isWanted bool) {
 	c := f.component
 	n := c.changeNeed(f.occurredAt)
 	if isWanted && c.vacancy().End == journal.EndAbandoned && !c.HasEnded() {
-		c.LeaderlessSince, c.Handover.Vacancy.End = n.UnusedSince, journal.EndLapsed
+		v := c.Vacancy()
+		v.End = journal.EndLapsed
+		c.setVacancy(&v)
+		c.redateGap(n.UnusedSince)
 	}
 	n.UnusedSince = time.Time{}
 }

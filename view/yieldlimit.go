@@ -12,6 +12,14 @@ import (
 // way however often it wins its lock. Handover.Futile has the yields of both kinds until a healthy
 // leader confirms, so that broken nodes can't pass the lead among themselves (rule FutileYields).
 
+// yieldHistory is this file's part of a [Handover].
+type yieldHistory struct {
+	// Yields has the times of the last yields for health reasons. The policy's maxYields limits their number.
+	Yields []timestamp `json:"yields,omitempty"`
+	// Futile has the times of the yields for health since a healthy leader last confirmed its term.
+	Futile []timestamp `json:"futile,omitempty"`
+}
+
 // isYieldAllowed reports whether maxYields allows another yield for health.
 func (d *decider) isYieldAllowed() bool {
 	h := d.component.handoverState()

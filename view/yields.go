@@ -301,7 +301,7 @@ func (f *recordApplier) applyYield(d *journal.Yield) judgement {
 		f.countHealthYield()
 	}
 	f.steerSharedElection()
-	h.Transfer = nil
+	c.endTransfer()
 	t.Unfit = false
 	t.endHold()
 

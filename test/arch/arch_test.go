@@ -19,6 +19,7 @@ func rules() map[string]func(*module) []string {
 		"few packages wire":                    unwired,
 		"journal, policy and view are pure":    impure,
 		"alerts never steer":                   steeredByAlerts,
+		"each part of the state has one owner": trespassing,
 	}
 }
 
@@ -76,6 +77,10 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 		{
 			"an election reads an alert", "view/x.go", `package view; func mayLead(c *Component) bool { return len(c.Alerts) == 0 }`, steeredByAlerts,
 			"view/x.go reads .Alerts: alerts follow the elections, and never steer them",
+		},
+		{
+			"a second owner", "view/x.go", `package view; type Handover struct{ Job *struct{ Runs int } "owner:\"jobs.go\"" }; func run(h *Handover) { h.Job.Runs++ }`,
+			trespassing, "view/x.go: run changes Job, which belongs to jobs.go",
 		},
 		{
 			"upward through a helper", "view/x.go", `package view; import _ "example.org/j/internal/h"`, upward,

@@ -15,8 +15,9 @@ import (
 
 // module is the source of a Go module: what is built, for every platform, without its tests.
 type module struct {
-	path     string
-	packages map[string][]*file // by directory
+	path      string
+	packages  map[string][]*file // by directory
+	positions *token.FileSet
 }
 
 type file struct {
@@ -30,7 +31,7 @@ func load(fsys fs.FS) (*module, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &module{packages: map[string][]*file{}}
+	m := &module{packages: map[string][]*file{}, positions: token.NewFileSet()}
 	for line := range strings.Lines(string(gomod)) {
 		if name, ok := strings.CutPrefix(line, "module "); ok {
 			m.path = strings.TrimSpace(name)
@@ -73,7 +74,7 @@ func (m *module) add(fsys fs.FS, name string) error {
 	if err != nil {
 		return err
 	}
-	syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(m.positions, name, source, parser.SkipObjectResolution)
 	if err != nil {
 		return err
 	}
