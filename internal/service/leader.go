@@ -14,55 +14,15 @@ import (
 // Key names a component of a group.
 type Key struct{ Group, Component string }
 
-// Values of [api.Leader.State], in addition to the phases of a component without
-// a confirmed term. Clients should use a leader only if it is confirmed.
-const (
-	LeaderConfirmed = "confirmed" // elected, and has announced its address
-	LeaderWithdrawn = "withdrawn" // its address has been withdrawn
-	LeaderLapsed    = "lapsed"    // its lease has expired
-	LeaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
-)
-
-// CurrentLeader returns the leader of a component in a state. It is lapsed if the holder's lease or lock
-// has expired, and unknown if the election is not observed or the holder is silent.
+// CurrentLeader returns the leader of a component in a state.
 func CurrentLeader(g *view.Group, c *view.Component, s *tracker.State) *api.Leader {
-	leader := leaderOf(g, c)
-	switch {
-	case s.Availability == view.NotKnown && (c.FromObserver() || c.IsFromBackup()):
-		leader.State = LeaderUnknown
-	case leader.State != LeaderConfirmed:
-	case s.Availability == view.Down && c.Vacancy().End == journal.EndLapsed, s.HasLeaseExpired:
-		leader.State = LeaderLapsed
-	case s.Availability == view.NotKnown: // the holder has reported its term, and with LastHeard it keeps its traffic
-		leader.State, leader.LastHeard = LeaderUnknown, s.Since
-	case s.Availability != view.Led && !leader.Released && leader.Ready != "false": // either field already says that it does not work
-		leader.State = LeaderWithdrawn
-	}
-	return leader
-}
-
-// HolderHasStopped reports whether the holder of an open term has released it,
-// or has left.
-func HolderHasStopped(g *view.Group, t *view.Term) bool { return t.Released || g.HolderLeft(t) != 0 }
-
-// leaderOf returns the leader as the journal records it. Unlike CurrentLeader,
-// it considers neither leases nor interrupted observation.
-func leaderOf(g *view.Group, c *view.Component) *api.Leader {
-	leader := &api.Leader{
-		Group:     g.Name,
-		Component: c.Name,
-		State:     c.Phase(),
-		Ready:     Readiness(c),
-		Leader:    IntentInfo(c),
-	}
+	leader := &api.Leader{Group: g.Name, Component: c.Name, State: WordsOf(g, c, s).Served, Ready: Readiness(c), Leader: IntentInfo(c)}
 	if t := c.Term; t != nil {
-		leader.Epoch = t.Epoch
-		leader.Candidate = t.Candidate
-		leader.Session = t.Session
-		leader.Released = HolderHasStopped(g, t)
+		leader.Epoch, leader.Candidate, leader.Session = t.Epoch, t.Candidate, t.Session
+		leader.Released = t.Released || g.HolderLeft(t) != 0
 	}
-	if leader.State == LeaderConfirmed && leader.Leader == nil {
-		leader.State = LeaderWithdrawn
+	if leader.State == LeaderUnknown && !c.FromObserver() && !c.IsFromBackup() {
+		leader.LastHeard = s.Since // the holder has reported its term, and with this it keeps its traffic
 	}
 	return leader
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/compare"
@@ -83,7 +84,7 @@ func (tp *transferProgress) update(v *view.View, result *api.Order) (waitingFor 
 	g := v.Group(tp.event.Group)
 	c := g.Components[tp.event.Component]
 	result.AsOf = v.Sequence()
-	result.Leader = leaderOf(g, c)
+	result.Leader = CurrentLeader(g, c, &tracker.State{Availability: view.Led})
 	result.Targets = TargetStatesOf(g, c)
 
 	// An epoch is the sequence of the term's grant, so it tells whether the

@@ -20,7 +20,7 @@ func TestSeverityAndOrder(t *testing.T) {
 			{Component: "a", Targets: failing},
 			{Component: "b", Targets: failing, Alerts: []view.Alert{{Name: "TargetFailing"}}},
 			{Component: "c", Schedule: &view.Schedule{}, ScheduleOverdue: true},
-			{Component: "d", Schedule: &view.Schedule{}, Phase: "confirmed"},
+			{Component: "d", Schedule: &view.Schedule{}, Detail: "confirmed"},
 			{Component: "e", Alerts: []view.Alert{{Name: "NoLeader"}}, LeaseExpired: true},
 			{Component: "f", Targets: []api.TargetState{{Name: "zk", State: view.InSync, Foreign: true}}},
 		},

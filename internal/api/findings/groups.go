@@ -123,7 +123,7 @@ func (j judge) addUnobserved() {
 func (j judge) addLeader(c *api.ComponentRow) {
 	warn := func(name, says string) { j.warn(name, c.Component, says).Since = c.LeaderlessSince }
 	switch {
-	case hasPage(c.Alerts), c.Unwanted, c.State() == "unknown", hasAlert(c.Alerts, "LockAbandoned", "GrantedUnconfirmed", "NoSuccessor"):
+	case hasPage(c.Alerts), c.Unwanted, c.Detail == "unknown", hasAlert(c.Alerts, "LockAbandoned", "GrantedUnconfirmed", "NoSuccessor"):
 	case c.LeaseExpired:
 		warn("LeaseExpired", Cause(c)+", and nobody has taken over")
 	case c.MissedReports && c.IsLed():
@@ -186,10 +186,10 @@ func (j judge) addStandbys() {
 	for i := range j.group.Components {
 		switch c := &j.group.Components[i]; {
 		case hasAlert(c.Alerts, "StandbyUnfit"):
-		case c.UnfitStandbys != "" && c.State() != "unknown":
+		case c.UnfitStandbys != "" && c.Detail != "unknown":
 			j.warn("StandbyUnfit", c.Component, c.UnfitStandbys)
 		case hasStandby[c.Component]:
-		case dead[c.Component] != "" && c.State() == "confirmed" && !isTold:
+		case dead[c.Component] != "" && c.HasConfirmedHolder() && !isTold:
 			j.warn("StandbyUnfit", c.Component, "no standby is left, since "+dead[c.Component]+" has stopped reporting")
 		case isExcluded[c.Candidate]:
 			j.warn("StandbyUnfit", c.Component, c.Candidate+" leads although it is excluded, and no standby could follow it")

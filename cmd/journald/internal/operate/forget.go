@@ -89,13 +89,6 @@ func forgetEach(ctx context.Context, r *cli.Remote, group, component string, for
 	if err != nil {
 		return err
 	}
-	for i := range rows {
-		// A server without the field Detail accepts any such order.
-		if state := rows[i].State(); rows[i].Detail == "" && (state == "confirmed" || (state == "granted" && !rows[i].Overdue)) {
-			why := ending.StillLeads(rows[i].Candidate, group+"/"+rows[i].Component)
-			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf("nothing was stored: %s", cli.Printable(why))}
-		}
-	}
 	if component == "" {
 		return forgetTheRest(ctx, r, group, rows, forget)
 	}

@@ -199,7 +199,7 @@ func (g *getCommand) listLeaders(ctx context.Context, group, component string) (
 	}
 	leaders := make([]leaderRow, len(rows))
 	for i, r := range rows {
-		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.DisplayState(), ComponentRow: r}
+		leaders[i] = leaderRow{About: r.Group + "/" + r.Component, State: r.Detail, ComponentRow: r}
 	}
 	l := cli.NewListing(leaders, g.leaderColumns(g.At.Now()), func(r *leaderRow) string { return r.About })
 	l.AfterTime = 1
@@ -379,7 +379,7 @@ func groupColumns() []cli.Column[api.GroupRow] {
 func countConfirmed(r *api.GroupRow) int {
 	n := 0
 	for _, c := range r.Components {
-		if c.DisplayState() == "confirmed" {
+		if c.Detail == "confirmed" {
 			n++
 		}
 	}

@@ -29,7 +29,7 @@ func (g *getCommand) listTargets(ctx context.Context, group, component string) (
 	}
 	l := cli.NewListing(rows, targetColumns(g.At.Now()), func(r *targetRow) string { return r.About + " " + r.Name })
 	l.EmptyText = "No target has published a leader yet."
-	if slices.ContainsFunc(components, func(c api.ComponentRow) bool { return c.State() == "confirmed" }) {
+	if slices.ContainsFunc(components, func(c api.ComponentRow) bool { return c.HasConfirmedHolder() }) {
 		l.EmptyText = "No targets are configured for these leaders, so they are published only in the NATS bucket leaders."
 	}
 	return l, nil

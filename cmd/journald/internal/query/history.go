@@ -73,7 +73,7 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*c
 			g.warnOfTwoHolders(name, &t)
 			state := "ended"
 			if t.Ended.IsZero() {
-				state = r.DisplayState()
+				state = r.Detail
 			}
 			all = append(all, componentTerm{
 				About:     name,

@@ -77,7 +77,7 @@ func (w *waitCommand) run(ctx context.Context) error {
 			_, err := fmt.Fprintln(w.Out, cli.Printable(holderText(row)))
 			return err
 		case err == nil:
-			missing, pause = fmt.Sprintf("its state is %s, and its holder %s", row.DisplayState(), orNone(holderText(row))), waitPause
+			missing, pause = fmt.Sprintf("its state is %s, and its holder %s", row.Detail, orNone(holderText(row))), waitPause
 		case limited.Err() != nil:
 		case errors.Is(err, hung.ErrHung):
 			pause = 0
