@@ -45,6 +45,26 @@ func (l *Log) Select(ctx context.Context, selection Selection, fn func(*journal.
 	return l.selectInStream(ctx, selection, fn)
 }
 
+// Count returns the number of records in the stream that match a subject, from a sequence on. Any replica
+// may answer. It has them from its index, so damaged ones count too, except in the file in which it begins.
+func (l *Log) Count(ctx context.Context, from uint64, subjects []string) (uint64, error) {
+	config := consumerConfigFrom(from, subjects...)
+	config.MemoryStorage, config.Replicas, config.InactiveThreshold = true, 1, consumerTimeout
+	var info *jetstream.ConsumerInfo
+	err := l.retry(ctx, "count records", func(ctx context.Context) error {
+		consumer, err := l.consumerJS.CreateConsumer(ctx, Name, config)
+		if err == nil {
+			info = consumer.CachedInfo()
+		}
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	l.deleteConsumer(ctx, l.consumerJS, info.Name, attemptTimeout)
+	return info.NumPending, nil
+}
+
 func (l *Log) selectInStream(ctx context.Context, selection Selection, fn func(*journal.Record) bool) error {
 	if n := len(selection.Subjects); n > 1 && n <= MaxMergedFilters {
 		return l.selectMerged(ctx, selection, fn)

@@ -61,7 +61,7 @@ func Takeovers() string { return journal.Subject("_", "", "takeover") }
 
 // Each passes the records that are stored now to yield, until yield returns
 // false. A missing record is an error that wraps [journal.ErrHole]. With subjects
-// gaps are normal, so that error comes after the records, and only for a hole that another read has met.
+// gaps are normal, so that error comes after the records; see [Reader.eachBySubject].
 //
 // Without subjects the sequences must follow each other. If one is skipped, the
 // replica that answers may lack a record that the journal has. So Each asks the
@@ -76,35 +76,29 @@ func (r *Reader) Each(ctx context.Context, q Query, yield func(*journal.Record) 
 		return fmt.Errorf("read the journal: %w", err)
 	}
 
-	wantConsecutive := len(q.Subjects) == 0
-	expected := q.From // 0 until the first record, if the query has no start
-	var holeErr error
-	var first, last uint64 // of a query by time, and of one that yield has ended
-	selection := natslog.Selection{From: q.From, Since: q.Since, Subjects: q.Subjects, Page: q.Page}
-	err = r.log.Select(ctx, selection, func(record *journal.Record) bool {
-		skipped := wantConsecutive && expected != 0 && record.Sequence != expected
-		if skipped {
-			// Unlike Select, Read asks the stream's leader.
-			_, holeErr = r.log.Read(ctx, expected, 1)
-			if holeErr != nil {
-				return false
-			}
-		}
-		if expected = record.Sequence + 1; !q.Since.IsZero() && first == 0 {
-			first = record.Sequence
-		}
-		if !yield(record) {
-			last = record.Sequence
-		}
-		return last == 0
-	})
-	if err = cmp.Or(holeErr, err); err != nil {
+	if len(q.Subjects) > 0 {
+		err = r.eachBySubject(ctx, q, yield)
+	} else {
+		err = r.eachOfAll(ctx, q, yield)
+	}
+	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
-	if hole := r.log.KnownHole(cmp.Or(first, q.From), last); hole != 0 && !wantConsecutive {
-		_, err = r.log.Read(ctx, hole, 1)
-	}
-	return err
+	return nil
+}
+
+func (r *Reader) eachOfAll(ctx context.Context, q Query, yield func(*journal.Record) bool) error {
+	expected := q.From // 0 until the first record, if the query has no start
+	var holeErr error
+	err := r.log.Select(ctx, natslog.Selection{From: q.From, Since: q.Since, Page: q.Page}, func(record *journal.Record) bool {
+		if expected != 0 && record.Sequence != expected {
+			// Unlike Select, Read asks the stream's leader.
+			_, holeErr = r.log.Read(ctx, expected, 1)
+		}
+		expected = record.Sequence + 1
+		return holeErr == nil && yield(record)
+	})
+	return cmp.Or(holeErr, err)
 }
 
 // resolveTime replaces q.Since by a sequence where the server can't seek by time: across

@@ -1,11 +1,15 @@
 package records_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
@@ -13,6 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 )
@@ -74,11 +79,83 @@ func TestMissingRecordIsAnError(t *testing.T) {
 		require.ErrorContains(t, err, "6 to 6 are missing")
 		require.Equal(t, want, all)
 	}
-	_, err := read(records.Query{Subjects: []string{records.Subject("", "", "")}})
-	require.ErrorIs(t, err, journal.ErrHole, "a read by subject has passed it")
 	all, err := read(records.Query{From: 7})
 	require.NoError(t, err)
 	require.Equal(t, []uint64{7, 8, 9, 10}, all)
+}
+
+// read returns the sequences of a group's first records.
+func read(t *testing.T, log *stream.Log, q records.Query, group string, limit int) (all []uint64, err error) {
+	q.Subjects = append(q.Subjects, records.Subject(group, "", ""))
+	err = records.New(log).Each(t.Context(), q, func(r *journal.Record) bool {
+		all = append(all, r.Sequence)
+		return len(all) < limit
+	})
+	return all, err
+}
+
+func TestFirstReadBySubjectReportsAMissingRecord(t *testing.T) {
+	for _, c := range []struct {
+		query records.Query
+		group string
+		limit int
+		want  error
+	}{
+		{records.Query{}, "g", 99, journal.ErrHole},
+		{records.Query{From: 4}, "g", 3, journal.ErrHole},
+		{records.Query{Since: time.Unix(1, 0)}, "g", 99, journal.ErrHole},
+		{records.Query{}, "other", 99, journal.ErrHole}, // nobody knows whose the record was
+		{records.Query{}, "g", 5, nil},
+		{records.Query{From: 7}, "g", 99, nil},
+	} {
+		_, err := read(t, journalWithGap(t), c.query, c.group, c.limit)
+		require.ErrorIs(t, err, c.want, "%+v", c)
+	}
+}
+
+// journalWithDamage has twelve records of the groups even and odd. A byte of the fifth has changed on the disk.
+func journalWithDamage(t *testing.T) *stream.Log {
+	dir := t.TempDir()
+	inDir := func(o *server.Options) { o.StoreDir = dir }
+	node, url := natsenv.Server(t, inDir)
+	log, err := stream.Open(t.Context(), stream.Options{URL: url, MaxBytes: 64 << 20})
+	require.NoError(t, err)
+	for i := 1; i <= 12; i++ {
+		grant := &journal.Grant{Candidate: "a", Session: fmt.Sprint("session-", i)}
+		e := journal.Event{ID: fmt.Sprint(i), Source: "candidate/a", Group: []string{"even", "odd"}[i%2], Component: "c", Data: grant}
+		_, err := log.Append(t.Context(), e)
+		require.NoError(t, err)
+	}
+	require.NoError(t, log.Close(t.Context()))
+	node.Shutdown() // to empty its cache; after an orderly stop it trusts its index
+	name := filepath.Join(dir, "jetstream", "$G", "streams", stream.Name, "msgs", "1.blk")
+	content, err := os.ReadFile(name)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(name, bytes.Replace(content, []byte("session-5"), []byte("session-X"), 1), 0o600))
+	_, url = natsenv.Server(t, inDir)
+	return open(t, url)
+}
+
+func TestFirstReadBySubjectReportsADamagedRecord(t *testing.T) {
+	for name, c := range map[string]struct {
+		query records.Query
+		limit int
+	}{
+		"to the end":      {records.Query{}, 99},
+		"a part":          {records.Query{}, 3},
+		"in pages":        {records.Query{Page: 2}, 99},
+		"several filters": {records.Query{Subjects: []string{records.Takeovers()}}, 99},
+	} {
+		virtual.Run(t, name, func(t *testing.T) {
+			log := journalWithDamage(t)
+			all, err := read(t, log, records.Query{}, "even", 99)
+			require.NoError(t, err, "the other group is whole")
+			require.Len(t, all, 6)
+			_, err = read(t, log, c.query, "odd", c.limit)
+			require.ErrorIs(t, err, journal.ErrHole)
+			require.ErrorContains(t, err, "5 to 5 are missing")
+		})
+	}
 }
 
 func TestTimeSelectsRecordsAfterAnImport(t *testing.T) {
