@@ -214,9 +214,6 @@ func (p *past) checkRange(t *testing.T, o replay.Options) {
 	var lines [2][]string
 	emitTo := func(i int) replay.Options {
 		o.Emit = func(e *replay.Entry) error {
-			if e.Open && o.Group != AllGroups {
-				e.Sequence = 0 // that of the group's last record, or of a later snapshot
-			}
 			lines[i] = append(lines[i], text(t, e))
 			return nil
 		}

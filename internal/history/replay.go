@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -52,9 +53,34 @@ func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(archi
 	if err != nil {
 		return nil, err
 	}
-	o.Start = r.fold.view
+	o.Start, o.LastOfGroup = r.fold.view, h.lastOfGroup(ctx, r.fold.view, o.Group)
 	r.Timeline = replay.NewTimeline(o)
 	return r, nil
+}
+
+// lastOfGroup returns [replay.Options.LastOfGroup] for a snapshot. That does not
+// have the sequence, so the group's records are read from its last known change on.
+func (h *Views) lastOfGroup(ctx context.Context, v *view.View, group string) func() uint64 {
+	g, end := v.Group(group), v.Sequence()
+	if g == nil || len(v.ClockSteps()) > 0 { // after a step a timeline applies the times of all records
+		return nil
+	}
+	last, _ := v.Projector()
+	for _, c := range g.Components {
+		last = max(last, c.Epoch, c.Changed)
+	}
+	return func() uint64 {
+		since := fold{Views: h, sequence: last}
+		if err := since.eachOn(ctx, records.Subject(group, "", ""), end, func(r *journal.Record) error {
+			if r.Event.Group == group {
+				last = r.Sequence
+			}
+			return nil
+		}); err != nil {
+			return end // the entries are just as true of that record
+		}
+		return last
+	}
 }
 
 // earliestRange returns the sequence from which one group can be replayed alone. Before the known
