@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -16,8 +17,14 @@ type Term struct {
 	*tracker.Outline
 
 	Disputes []api.Dispute
-	// MayBeUnfollowed is set if nobody has led for leaderlessAfter after it.
-	MayBeUnfollowed bool
+
+	successorDue time.Time // leaderlessAfter after its end; zero if the view is older, or no successor is needed
+	nextConfirm  uint64    // the record with which the next leader's work has begun, or 0
+}
+
+// MayBeUnfollowed reports whether nobody has led for leaderlessAfter after the term. A view has only the times of the grants.
+func (t *Term) MayBeUnfollowed(find func(sequence uint64) *journal.Record) bool {
+	return !t.successorDue.IsZero() && (t.nextConfirm == 0 || !find(t.nextConfirm).Time.Before(t.successorDue))
 }
 
 // Terms are some terms of a component that follow each other.
@@ -121,14 +128,13 @@ func (t *Terms) look(v *view.View, now time.Time, live view.Liveness) {
 	}
 	var newer []Term
 	reader, disputes := tracker.Reader{Group: g, Component: c, Present: tracker.PresentOf(g, c, live, now)}, disputesByEpoch(c)
-	next := v.Time() // the start of the work after a term
+	var nextConfirm uint64
 	for s := range c.AllTerms {
-		outline, p := reader.Outline(s), s.Period()
-		isGapLong := !p.Until.IsZero() && !c.IsJob() && next.Sub(p.Until) >= time.Duration(g.Policy.LeaderlessAfter)
-		newer = append(newer, Term{Outline: outline, Disputes: disputes[outline.Epoch], MayBeUnfollowed: isGapLong})
-		if s.Confirmed != 0 {
-			next = p.Since
+		term, until := Term{Outline: reader.Outline(s), Disputes: disputes[s.Epoch], nextConfirm: nextConfirm}, s.Period().Until
+		if due := until.Add(time.Duration(g.Policy.LeaderlessAfter)); !until.IsZero() && !c.IsJob() && !due.After(v.Time()) {
+			term.successorDue = due
 		}
+		newer, nextConfirm = append(newer, term), cmp.Or(s.Confirmed, nextConfirm)
 	}
 
 	if len(t.List) == 0 {

@@ -49,6 +49,14 @@ func TestWhyNamesWhatMadeTheDowntimeLong(t *testing.T) {
 	require.Contains(t, why.Summary(), "The failover waited for lease.lockDelay until 00:01:08 UTC.")
 }
 
+func TestSuccessorThatConfirmsLateIsNoHandover(t *testing.T) {
+	records := scenariotest.Text(t, "name: x\npolicy: {election: managed}\nsteps: [{join: {candidate: a, components: [c]}}, "+
+		"{confirm: {component: c, session: S1, address: a}}, {join: {candidate: b, components: [c]}}, {advance: 1m}, "+
+		"{leave: {candidate: a, reason: shutdown}}, {advance: 40s}, {confirm: {component: c, session: S2, address: b}}]")
+	a := answersOn(t, records, records[len(records)-1].Time)
+	require.Equal(t, []string{"no-successor", "no-successor"}, []string{a.figures().Causes[0].Cause, a.History.Terms[1].Cause.Name})
+}
+
 func second(n int) time.Time { return time.Date(2020, 1, 1, 0, 0, n, 0, time.UTC) }
 
 // report stores a service's event at one second that is dated at another.
