@@ -18,6 +18,7 @@ import (
 
 	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -222,12 +223,21 @@ func TestConcurrentHistoricViews(t *testing.T) {
 // The list of all groups comes from the whole view, and that of one group from its own fold.
 func TestOneGroupOfThePastWithTheLeastRole(t *testing.T) {
 	t.Parallel()
+	const imported = 200 // the records of another day; the others are appended
 	m := startTeams(t, options{initialView: func(h *harness) *view.View {
 		all := turns(0, 400)
 		for i := range all {
 			all[i].Group = strings.Replace(all[i].Group, "past", "team-b", 1)
 		}
-		_, err := h.log.Append(h.tb.Context(), all...)
+		var old sim.Records
+		for i, e := range all[:imported] {
+			e.Time = e.Time.Add(time.Duration(i)*time.Second - 24*time.Hour)
+			raw, err := e.Encode()
+			require.NoError(h.tb, err)
+			old = append(old, journal.NewRecord(uint64(i+1), e.Time, e.Subject(), raw))
+		}
+		require.NoError(h.tb, h.log.Import(h.tb.Context(), old, imported, func(bool, uint64) {}))
+		_, err := h.log.Append(h.tb.Context(), all[imported:]...)
 		require.NoError(h.tb, err)
 		return h.journalOf(0, 100, 250, 400)
 	}})

@@ -141,6 +141,9 @@ func generated(t *testing.T, source generate.Source) (all []journal.Record) {
 	return all
 }
 
+// beforeRestore is the number of records before the restore in a disturbed journal.
+const beforeRestore = 400
+
 // disturbed returns a journal with all that ties groups together: transfers that expire or outlast
 // an instance, a restore, and, if it is wrong, a clock that leaps, stands still and steps back.
 func disturbed(t *testing.T, seed uint64, hasWrongClock bool) []journal.Record {
@@ -158,7 +161,7 @@ func disturbed(t *testing.T, seed uint64, hasWrongClock bool) []journal.Record {
 		r := &all[i]
 		r.Sequence, r.Time = r.Sequence+skipped, r.Time.Add(shift)
 		switch choice := random.IntN(60); {
-		case i == 400:
+		case i == beforeRestore:
 			skipped = journal.AlignedAbove(journal.MinRestored) + 1 - r.Sequence
 			restore := &journal.Restore{After: r.Sequence - 1, RootHash: "root"}
 			*r = stored(t, r.Sequence+skipped, r.Time, journal.Event{Source: "projector/p", Group: "_", Data: restore})
