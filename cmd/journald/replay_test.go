@@ -85,7 +85,7 @@ func TestGapsOutsideJournal(t *testing.T) {
 		{"--from", "2026-02-01T00:00:00Z", "--to", "2026-02-02T00:00:00Z"},
 	} {
 		r := runOnScenario(t, lostOnce, append([]string{"replay", "--gaps"}, span...)...)
-		require.Equal(t, cli.ExitNegative, r.code, r.out)
+		require.Equal(t, cli.ExitUnknown, r.code, r.out)
 		require.Contains(t, r.err, "the journal has no records of this time")
 	}
 	quiet := runOnScenario(t, lostOnce, "replay", "--gaps", "--from", "2026-01-01T00:02:00Z", "--to", "2026-01-01T00:03:00Z")
@@ -271,6 +271,17 @@ func TestReplayServer(t *testing.T) {
 	require.Contains(t, s.must("why", "demo/web", "--candidate", "web-1"), "web-1 has not joined")
 }
 
+func TestReplayFromBeyondTheEnd(t *testing.T) {
+	t.Parallel()
+	s := serve(t, "--data", t.TempDir())
+	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
+	for _, args := range [][]string{{}, {"demo"}, {"--gaps"}, {"-o", "json"}, {"--file", exportScenario(t, lostOnce)}} {
+		r := s.run(append([]string{"replay", "--from", "seq:999999"}, args...)...)
+		require.Equal(t, []any{cli.ExitUnknown, ""}, []any{r.code, r.out}, args)
+		require.Contains(t, r.err, "the journal has no records of this time")
+	}
+}
+
 // After an interruption at any record the partial output is correct, and the
 // printed command continues it.
 func TestInterruptedReplay(t *testing.T) {
@@ -283,7 +294,7 @@ func TestInterruptedReplay(t *testing.T) {
 	} {
 		args = append([]string{"replay", "--file", name}, args...)
 		all := call(t.Context(), "", nil, args...)
-		require.Contains(t, []int{cli.ExitOK, cli.ExitNegative}, all.code, all.err)
+		require.Contains(t, []int{cli.ExitOK, cli.ExitNegative, cli.ExitUnknown}, all.code, all.err)
 		read := records
 		if slices.Contains(args, "--to") {
 			read = 9 // the next one is after the range

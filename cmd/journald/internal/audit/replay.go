@@ -119,9 +119,8 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 
 	// Without records, "no gaps" would be a false all-clear.
 	rangeIsCovered := p.hasRecords && summary.From.Before(summary.To)
-	if p.gaps && !rangeIsCovered {
-		return cli.NegativeAnswer(errors.New(
-			"the journal has no records of this time, so its leaders are unknown"))
+	if (p.gaps && !rangeIsCovered) || (o.From.Sequence != 0 && summary.Records == 0) {
+		return &cli.ExitError{Code: cli.ExitUnknown, Err: errors.New("the journal has no records of this time, so its leaders are unknown")}
 	}
 
 	// If no entry was about a group, a name may be misspelled. JSON output
