@@ -55,7 +55,8 @@ func (r *Reader) Downtime() *Downtime {
 
 	var before Term
 	last, wait := r.LastLeader(), &view.Wait{}
-	if last != nil && !last.isIdle && !hasResumed(c.Term) {
+	hasHadLeader := g.LastLeader(c) != nil || c.FromObserver() // the time before the first one is no downtime
+	if last != nil && !last.isIdle && hasHadLeader && !hasResumed(c.Term) {
 		if before = last.Term(r.Find); wasOverdue(c, last.Epoch) && last.Confirmed == 0 {
 			before = Term{Until: before.Since}
 		}

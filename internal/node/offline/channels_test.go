@@ -12,6 +12,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -154,7 +155,8 @@ func (a *answers) compareWhy(t *rapid.T, records []journal.Record) {
 	}
 	folded, err := fold.Explain()
 	require.NoError(t, err)
-	require.Equal(t, a.Why.Summary(), folded.Summary())
+	silence := regexp.MustCompile(` It was last heard .* may have stopped since\.`) // it depends on when one asks
+	require.Equal(t, silence.ReplaceAllString(a.Why.Summary(), ""), silence.ReplaceAllString(folded.Summary(), ""))
 
 	if a.Why.Cause != nil {
 		require.True(t, slices.ContainsFunc(a.History.Terms, func(term api.Term) bool {

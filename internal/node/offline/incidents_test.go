@@ -65,6 +65,16 @@ func (s *story) report(stored, dated int, data journal.Data) {
 	s.add("candidate/x", "c", second(dated), data)
 }
 
+func TestTermsBeforeTheFirstLeaderAreNoDowntime(t *testing.T) {
+	s := emptyStory(t)
+	s.report(0, 0, &journal.Grant{Candidate: "a", Session: "a"})
+	s.report(7, 7, &journal.Revoke{Session: "a", Reason: "lost"})
+	s.report(23, 23, &journal.Grant{Candidate: "b", Session: "b"})
+	s.confirm("candidate/b", "b", "b", s.now)
+	a := answersOn(t, s.records, second(10))
+	require.Equal(t, []float64{0, 0}, []float64{a.figures().Downtime, a.Why.Downtime}, a.Why.Summary())
+}
+
 // This checks rule LateTerm.
 func TestTermThatIsReportedAfterItsSuccessor(t *testing.T) {
 	s := emptyStory(t)
