@@ -17,6 +17,7 @@ const (
 	droppedName      exception = "an entry returns for a component that retention has forgotten"
 	rebuiltRole      exception = "a rebuilt program looks like a former primary with outdated data"
 	oldLock          exception = "a replica has its old lock unheard, after a move to managed elections"
+	lateRelease      exception = "after a takeover, a holder's heartbeats arrive for a whole lease before its release"
 )
 
 func (j *judge) except(e exception) {
@@ -28,7 +29,8 @@ func (j *judge) except(e exception) {
 
 // excuseReturn returns the exception by which the target may show a term after a newer one, or "".
 func (j *judge) excuseReturn(t, newer *term) exception {
-	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store) {
+	isLost := j.isNewJournal && newer.firstGrantStored == 0
+	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store && !isLost) {
 		return ""
 	}
 	isNews := t.firstGrantStored > newer.lastGrantStored
@@ -80,6 +82,16 @@ func (j *judge) mayPrevail(former, t *term) bool {
 	}
 	isBeforeTerm := t.firstGrantStored == 0 || former.firstGrantStored < t.firstGrantStored
 	return j.route.sendsGrants || isBeforeTerm || former.isClaimedAfterItsEnd
+}
+
+// hasLateRelease reports whether a managed holder has stopped its work and renews its lease, while the journal has its term as open.
+func (j *judge) hasLateRelease(l *lock) bool {
+	for _, t := range j.terms {
+		if t.lock == l && t.isManaged && t.firstRevokeStored == 0 && t.replica.canReport() && j.breaks > 0 && l.sinceGoodNews > reportEvery {
+			return true
+		}
+	}
+	return false
 }
 
 // excuseOverlap returns the exception by which a term may begin to work beside another, or "".

@@ -144,6 +144,8 @@ func (j *judge) checkOrder(t *term) {
 func (j *judge) checkRemoval(t *term) {
 	switch {
 	case slices.Contains(j.forgotten, t):
+	case j.forgotten != nil && j.isNewJournal && t.firstGrantStored == 0 && (!t.isReported() || !j.storage.replaced.IsZero()):
+		// An operator has ended an election whose leader can't report. Or the data was lost, and then a real target would refuse the new journal.
 	case t.isHeld() && t.replica.canWork():
 		j.fail("journald has removed the entry of %s, which works for %s", t, t.lock.component)
 	case !j.clearsOnRevoke && t.lock.isExpected && !(t.isManaged && j.isNewJournal):

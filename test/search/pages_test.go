@@ -170,7 +170,10 @@ func (j *judge) noteNewJournal() {
 		l.isExpected, l.wasPaged = false, false
 	}
 	for _, n := range j.nodes {
-		n.isExcluded = false
+		n.isExcluded = slices.ContainsFunc(j.storage.from(0), func(r journal.Record) bool {
+			order, ok := r.Event.Data.(*journal.Exclude)
+			return ok && order.Candidate == n.name
+		})
 	}
 	for _, t := range j.terms {
 		t.firstGrantStored = 0 // its next one may be the first that this journal has
@@ -218,6 +221,8 @@ func (j *judge) checkPages() {
 			j.fail("nobody has led %s while journald has run for %s, and no critical alert says so", l.component, l.unpagedFor.Round(second))
 		case l.claimedTwiceFor > twoHoldersPageWithin+grace:
 			j.fail("two replicas have claimed %s for %s, and no critical alert says so", l.component, l.claimedTwiceFor.Round(second))
+		case l.wasPaged && !isPaged && j.hasLateRelease(l):
+			j.except(lateRelease)
 		case l.wasPaged && !isPaged && l.isExpected && l.sinceGoodNews > reportEvery:
 			j.fail("an all-clear has come, although no healthy leader has worked for %s for %s", l.component, l.sinceGoodNews.Round(second))
 		}
