@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -143,6 +146,39 @@ func TestUnknownNames(t *testing.T) {
 			require.Equal(t, cli.ExitNegative, r.code, "%s %s: %s", args, name, r.out+r.err)
 			require.Contains(t, r.err, fmt.Sprintf("did you mean %q?", meant), args)
 		}
+	}
+}
+
+// A misspelled name costs no export, which may take minutes.
+func TestUnknownNamesNeedNoExport(t *testing.T) {
+	t.Parallel()
+	s := serve(t, "--data", t.TempDir())
+	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
+	s.must("publish", "grant", "other/web", "candidate=web-1", "session=S1", "--wait", "applied")
+	target, err := url.Parse(s.url)
+	require.NoError(t, err)
+	var exports atomic.Int32
+	front := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		if r.SetURL(target); r.In.URL.Path == "/v1/export" {
+			exports.Add(1)
+		}
+	}})
+	defer front.Close()
+	policy := filepath.Join(t.TempDir(), "policy.yaml")
+	require.NoError(t, os.WriteFile(policy, []byte("confirmWithin: 60s"), 0o600))
+
+	const listsAll = "; `journald replay --summary` lists all names; did you mean "
+	for line, want := range map[string]string{
+		"replay dmeo":                         "no record of dmeo" + listsAll + `"demo"?`,
+		"replay demo/wbe --gaps -o json":      "no record of demo/wbe" + listsAll + `"web"?`,
+		"replay --as-scenario dmeo":           `no record of group "dmeo"`,
+		"whatif --policy " + policy + " dmeo": `no record of this group: "dmeo"; did you mean "demo"?`,
+	} {
+		r := s.run(append(strings.Fields(line), "--server", front.URL)...)
+		require.Equal(t, cli.ExitNegative, r.code, "%s: %s", line, r.err)
+		require.Contains(t, r.err, want, line)
+		require.Equal(t, strings.HasSuffix(line, "json"), jsontext.Value(r.out).IsValid(), line)
+		require.Zero(t, exports.Load(), line)
 	}
 }
 

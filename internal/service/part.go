@@ -223,14 +223,14 @@ func componentNotFound(group, name string, known []string) *api.Error {
 	return problem
 }
 
-// maxNamesForSuggestion limits the names that an unknown one is compared with.
-const maxNamesForSuggestion = 1000
+// maxSuggestionSteps limits the search for a similar name to some milliseconds. One comparison takes the square of its length.
+const maxSuggestionSteps = 4 << 20
 
 // similarName returns the known name that is closest to a mistyped one, or "".
 // A name that lacks only its beginning, such as leases/, is the closest. It
 // gives up if there are many names, because the caller holds the view's lock.
 func similarName(name string, known []string) string {
-	if len(known) > maxNamesForSuggestion {
+	if length := max(len(name), 16); len(known) > maxSuggestionSteps/length/length {
 		return ""
 	}
 	names := slices.Sorted(slices.Values(known))

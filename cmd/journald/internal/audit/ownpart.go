@@ -29,6 +29,8 @@ type ownPart struct {
 	*export.Reader
 	source *cli.Source
 	group  string // the group that the command is about, or "" for all
+
+	unknown *api.UnknownName // set if the server's present view lacks the group
 }
 
 func newOwnPart(s *cli.Source, group string) *ownPart {
@@ -56,11 +58,25 @@ func asInExport(err error) error {
 func (p *ownPart) endIfGroupIsListed(ctx context.Context) uint64 {
 	var groups api.Groups
 	isWhole := map[string]bool{}
-	if p.group == "" || p.source.File != "" || p.learnRight(ctx, p.group, isWhole) != nil || !isWhole[p.group] ||
-		p.source.Get(ctx, "/v1/groups?limit=1&group="+url.QueryEscape(p.group), &groups) != nil {
+	if p.group == "" || p.source.File != "" || p.learnRight(ctx, p.group, isWhole) != nil || !isWhole[p.group] {
+		return 0
+	}
+	err := p.source.Get(ctx, "/v1/groups?limit=1&group="+url.QueryEscape(p.group), &groups)
+	if p.unknown = unknownName(err); p.unknown != nil { // a forgotten group has records all the same
+		err = p.source.Get(ctx, "/v1/groups?limit=1&candidates=none", &groups)
+	}
+	if err != nil {
 		return 0 // the export tells why
 	}
 	return groups.Sequence
+}
+
+// unknownName returns the name that a server has not found, or nil.
+func unknownName(err error) *api.UnknownName {
+	if p, ok := errors.AsType[*cli.Problem](err); ok {
+		return p.UnknownName
+	}
+	return nil
 }
 
 // listGroup passes the records of the group, the takeovers, and the record at end if the user may read it.
@@ -206,7 +222,7 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options, isComp
 		query.Set("hindsight", strconv.FormatBool(o.Hindsight))
 	}
 	response, err := p.GetStream(ctx, "/v1/replay?"+query.Encode())
-	if err != nil && isComplete && ctx.Err() == nil && cli.ExitCode(ctx, err) != cli.ExitUnreachable {
+	if err != nil && isComplete && ctx.Err() == nil && cli.ExitCode(ctx, err) != cli.ExitUnreachable && !p.isMisspelled(ctx, err) {
 		return nil, errNotServed
 	}
 	if err != nil {
@@ -217,6 +233,18 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options, isComp
 	progress := p.NewProgress("replay", func() uint64 { return 0 })
 	summary, err := p.readEntries(ctx, response.Body, o, progress)
 	return summary, progress.Finish(ctx, asInExport(err), p.resumeCommand(*o, progress.Done))
+}
+
+// isMisspelled reports whether an error is about a name that is not just forgotten, but has no record at all.
+func (p *replayCommand) isMisspelled(ctx context.Context, err error) bool {
+	var page api.Records
+	if name := unknownName(err); name != nil {
+		query := cli.FilterQuery(p.group, p.component, cli.AnyKind)
+		if p.Get(ctx, "/v1/events?limit=1&"+query.Encode(), &page) == nil && len(page.Records) == 0 && page.Next == "" {
+			p.misspelled = name
+		}
+	}
+	return p.misspelled != nil
 }
 
 func (p *replayCommand) readEntries(

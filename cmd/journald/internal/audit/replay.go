@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/journal"
@@ -43,8 +44,9 @@ type replayCommand struct {
 
 	// Facts that are collected while the journal is read, to explain an empty
 	// result.
-	hasRecords  bool            // the journal has records in the range or before it
-	otherGroups map[string]bool // suggestions in case the group is misspelled
+	hasRecords  bool             // the journal has records in the range or before it
+	otherGroups map[string]bool  // suggestions in case the group is misspelled
+	misspelled  *api.UnknownName // the server has no record of it
 }
 
 func newReplay(r *cli.Remote) *cobra.Command {
@@ -113,6 +115,9 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	out := &timelinePrinter{command: p, options: o}
 	o.Emit, o.Now = out.printFunc(), time.Now()
 	summary, timeline, err := p.replay(ctx, o, out)
+	if p.misspelled != nil {
+		return out.endWith(&replay.Summary{}, p.noRecordError(nearest.Question(p.misspelled.Similar)))
+	}
 	if err != nil {
 		return err
 	}
@@ -124,8 +129,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 			"the journal has no records of this time, so its leaders are unknown"))
 	}
 
-	// If no entry was about a group, a name may be misspelled. JSON output
-	// still gets its summary before the error, so that it is well-formed.
+	// If no entry was about a group, a name may be misspelled.
 	var nameErr error
 	switch {
 	case out.entries > out.withoutGroup:
@@ -134,20 +138,21 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	case timeline != nil && !timeline.HasForgotten():
 		nameErr = p.unknownNameError(timeline.View())
 	}
-	if nameErr != nil && p.format == "table" {
-		return nameErr
-	}
-
-	if err := out.printSummary(summary); err != nil {
+	if err := out.endWith(summary, nameErr); err != nil {
 		return err
-	}
-	if nameErr != nil {
-		return nameErr
 	}
 	if err := p.gapsVerdict(summary); err != nil || !p.gaps || p.File != "" || p.to.Text != "" {
 		return err
 	}
 	return p.checkPresent(ctx)
+}
+
+// endWith prints the summary, and returns nameErr. With that error only JSON gets a summary, so that it is well-formed.
+func (t *timelinePrinter) endWith(summary *replay.Summary, nameErr error) error {
+	if nameErr != nil && t.command.format == "table" {
+		return nameErr
+	}
+	return cmp.Or(t.printSummary(summary), nameErr)
 }
 
 // replay prints the entries. timeline is nil if the server has made them.

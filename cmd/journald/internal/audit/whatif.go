@@ -12,6 +12,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/replay/whatif"
 )
@@ -81,6 +82,9 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 	report, err := whatif.Run(ctx, records, whatif.Options{Group: group, Policy: overridePolicy})
 	progress.Clear()
 	if errors.Is(err, whatif.ErrUnknownGroup) {
+		if reader.unknown != nil { // the simulation has not seen the other names
+			err = fmt.Errorf("%w: %q%s", whatif.ErrUnknownGroup, group, nearest.Question(reader.unknown.Similar))
+		}
 		return cli.NegativeAnswer(err)
 	}
 	if err != nil {
