@@ -53,7 +53,7 @@ func (s *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	s.service.Past().MakeRoom()
+	s.service.Past().MakeRoom(ctx)
 	err = s.export(ctx, export.NewWriter(out, opts))
 	if err == nil {
 		return nil

@@ -71,9 +71,6 @@ func (c *cache) hasOversized() bool {
 	return slices.ContainsFunc(c.entries, (*cacheEntry).isOversized)
 }
 
-// MakeRoom drops a large view from the cache. Whoever builds a view of all groups calls it, so that the two don't exist at once.
-func (h *Views) MakeRoom() { h.cache.drop((*cacheEntry).isOversized) }
-
 // use tells what a caller does with a cached value.
 type use bool
 

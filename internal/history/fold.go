@@ -52,7 +52,7 @@ func (h *Views) begin(ctx context.Context, group string, fits func(archive.Snaps
 	if f, err := h.beginGroup(ctx, group, h.present().Since, fits); f != nil || err != nil {
 		return f, err
 	}
-	h.MakeRoom()
+	h.MakeRoom(ctx)
 	return h.beginAll(ctx, fits)
 }
 

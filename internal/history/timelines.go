@@ -103,17 +103,17 @@ func (t *Timelines) warmUp(ctx context.Context, delay time.Duration) {
 		if e := t.Live().Extent(); !needsOlderRecords(e, from) || (e.Start <= t.lastCut() && e.Entries > smallIndex/2) {
 			return
 		}
-		if t.views.cache.hasOversized() { // a step would add another view of that size
+		began := time.Now()
+		hasRun, err := t.views.whileUnused(ctx, func(ctx context.Context) error { return t.extendBackward(ctx, t.Live(), from) })
+		if !hasRun {
 			pause = delay
 			continue
 		}
-		began := time.Now()
-		err := t.extendBackward(ctx, t.Live(), from)
 
 		// Pause for as long as the indexing step took, to leave time for
 		// elections.
 		pause = time.Since(began)
-		if err != nil && ctx.Err() == nil {
+		if err != nil {
 			t.views.Logger.WarnContext(ctx, "can't index older records for the timeline, retrying", "error", err)
 			pause += delay
 		}

@@ -119,6 +119,43 @@ func TestWarmUpWaitsForTheTakeover(t *testing.T) {
 	})
 }
 
+// Each holds a view of all groups, which is most of a large server's memory.
+func TestWarmUpGivesWayToAQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		month := &monthOfTerms{}
+		indexes := month.restart(t)
+		slow := &stalledLog{Log: month}
+		indexes.views.Log = slow
+		go indexes.warmUp(t.Context(), WarmUpDelay)
+		sleep.For(t.Context(), WarmUpDelay+time.Second)
+		require.EqualValues(t, 1, slow.readers.Load())
+
+		question, answered := context.WithCancel(t.Context())
+		indexes.views.MakeRoom(question)
+		require.Zero(t, slow.readers.Load(), "the step has ended")
+		sleep.For(t.Context(), time.Hour+time.Second)
+		require.Zero(t, slow.readers.Load())
+
+		answered()
+		sleep.For(t.Context(), WarmUpDelay)
+		require.EqualValues(t, 1, slow.readers.Load())
+	})
+}
+
+// stalledLog sends no records.
+type stalledLog struct {
+	Log
+	readers atomic.Int32
+}
+
+// Follow implements [Log].
+func (l *stalledLog) Follow(ctx context.Context, _ uint64, _ func([]journal.Record) error) error {
+	l.readers.Add(1)
+	defer l.readers.Add(-1)
+	<-ctx.Done()
+	return ctx.Err()
+}
+
 // Last implements [Log].
 func (m *monthOfTerms) Last(context.Context) (uint64, error) { return uint64(len(m.records)), nil }
 

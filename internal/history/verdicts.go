@@ -59,6 +59,8 @@ func (r *Replay) Next(ctx context.Context, record *journal.Record) (_ view.Verdi
 		return kept.Verdict, kept.Reason, nil
 	}
 	if r.view == nil {
+		ctx, cancel := context.WithCancel(ctx) // a watch must not keep the room for good
+		defer cancel()
 		f, err := r.verdicts.Views.borrow(ctx, AllGroups, record.Sequence-1)
 		if err != nil {
 			return "", "", err

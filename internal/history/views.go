@@ -60,6 +60,7 @@ type Views struct {
 	Sources
 	replays *quota.Quota
 	cache   cache
+	room    room
 
 	singleReads readCounts
 }
