@@ -103,3 +103,32 @@ func TestSnapshotIsReadByGroup(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, got.Sequence(), "an altered group is refused")
 }
+
+// A listing makes NATS load a block for each snapshot, so it is read again only after a change, by any process.
+func TestListingIsKeptUntilTheStoreChanges(t *testing.T) {
+	t.Parallel()
+	w := newTestArchive(t)
+	w.append(20)
+	first, err := w.store.Save(t.Context(), w.viewAt(10))
+	require.NoError(t, err)
+	conn := w.log.JetStream().Conn()
+	consumers, err := conn.SubscribeSync("$JS.API.CONSUMER.CREATE.OBJ_" + archive.Bucket + ".>")
+	require.NoError(t, err)
+	requireListed := func(snapshots, reads int) {
+		t.Helper()
+		require.Len(t, w.list(), snapshots)
+		require.Len(t, w.list(), snapshots)
+		require.NoError(t, conn.Flush())
+		made, _, err := consumers.Pending()
+		require.NoError(t, err)
+		require.Equal(t, reads, made)
+	}
+	requireListed(1, 0)
+
+	require.NoError(t, w.objects().Delete(t.Context(), first.Name()))
+	requireListed(0, 1)
+
+	_, err = w.newStore(100<<20).Save(t.Context(), w.viewAt(20))
+	require.NoError(t, err)
+	require.Len(t, w.list(), 1)
+}

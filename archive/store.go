@@ -10,6 +10,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -67,6 +68,18 @@ type Store struct {
 	js             jetstream.JetStream
 	opts           Options
 	abandonedAfter time.Duration // age after which an incomplete object is removed
+	listed         atomic.Pointer[listing]
+}
+
+// listing has the snapshots of one state of the store's stream. To list objects, NATS loads a block
+// of 8 MB for each (multiLastSeqsLocked in its filestore.go), so a listing is kept until the stream changes.
+type listing struct {
+	state     jetstream.StreamState
+	snapshots []Snapshot
+}
+
+func (l *listing) isOf(state *jetstream.StreamState) bool {
+	return l != nil && l.state.LastSeq == state.LastSeq && l.state.Msgs == state.Msgs && l.state.LastTime.Equal(state.LastTime)
 }
 
 // New returns a store. It sends no request. The first Save creates the object
@@ -98,10 +111,28 @@ func (s *Store) ListOwn(ctx context.Context) ([]Snapshot, error) {
 }
 
 func (s *Store) list(ctx context.Context, objects jetstream.ObjectStore) ([]Snapshot, error) {
-	infos, err := completeObjects(ctx, objects)
+	var state jetstream.StreamState
+	err := natsconn.Retry(ctx, func(ctx context.Context) error {
+		stream, err := s.js.Stream(ctx, streamName)
+		if err == nil {
+			state = stream.CachedInfo().State
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list snapshots: %w", err)
+	}
+	if known := s.listed.Load(); known.isOf(&state) {
+		return slices.Clone(known.snapshots), nil
+	}
+
+	infos, err := completeObjects(ctx, objects, jetstream.ListObjectsShowDeleted())
 	if err != nil {
 		return nil, err
 	}
+	// A replica that lags may have answered, and then the listing lacks the last message.
+	isCurrent := slices.ContainsFunc(infos, func(info *jetstream.ObjectInfo) bool { return info.ModTime.Equal(state.LastTime) })
+	infos = slices.DeleteFunc(infos, func(info *jetstream.ObjectInfo) bool { return info.Deleted })
 
 	snapshots := make([]Snapshot, 0, len(infos))
 	for _, info := range infos {
@@ -117,15 +148,18 @@ func (s *Store) list(ctx context.Context, objects jetstream.ObjectStore) ([]Snap
 	slices.SortFunc(snapshots, func(a, b Snapshot) int {
 		return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Name(), b.Name()))
 	})
+	if isCurrent {
+		s.listed.Store(&listing{state, slices.Clone(snapshots)})
+	}
 	return snapshots, nil
 }
 
 // completeObjects returns the objects that were stored without interruption.
 func completeObjects(
-	ctx context.Context, objects jetstream.ObjectStore,
+	ctx context.Context, objects jetstream.ObjectStore, opts ...jetstream.ListObjectsOpt,
 ) (infos []*jetstream.ObjectInfo, err error) {
 	err = natsconn.Retry(ctx, func(ctx context.Context) (err error) {
-		infos, err = objects.List(ctx)
+		infos, err = objects.List(ctx, opts...)
 		return err
 	})
 	if err != nil && !errors.Is(err, jetstream.ErrNoObjectsFound) {
@@ -397,6 +431,9 @@ func (s *Store) put(ctx context.Context, p *packedSnapshot, bucket bucketState) 
 		return err
 	}
 	_, err = objects.Put(ctx, jetstream.ObjectMeta{Name: p.Name()}, bytes.NewReader(data))
+	if err == nil {
+		_, _ = s.list(ctx, objects) // so that no question has to wait for it
+	}
 	return err
 }
 
