@@ -23,6 +23,7 @@ type Older interface {
 	Snapshots() []Snapshot
 
 	GetSnapshot(ctx context.Context, s Snapshot) (compressed []byte, err error)
+	GetSnapshotRange(ctx context.Context, s Snapshot, offset, length int64) ([]byte, error)
 	PutSnapshot(ctx context.Context, s Snapshot, compressed []byte) error
 }
 

@@ -201,21 +201,28 @@ func (read byteRanges) text(offset, length int) (text []byte, _ error) {
 // loadPart reads as little of a snapshot as it can. After any error the caller reads the
 // whole one, which tells whether it is damaged.
 func (s *Store) loadPart(ctx context.Context, snapshot Snapshot, group string) (v *view.View, author identity.Journal, err error) {
-	if snapshot.isOlder {
-		err = s.readObject(ctx, snapshot, func(stored []byte) (err error) {
-			v, author, err = snapshot.restorePart(rangesOf(stored), group)
-			return err
-		})
-		return v, author, err
-	}
-
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
+	if snapshot.isOlder {
+		return snapshot.restorePart(s.olderRanges(ctx, snapshot), group)
+	}
 	read, err := s.objectRanges(ctx, snapshot.Name())
 	if err != nil {
 		return nil, "", err
 	}
 	return snapshot.restorePart(read, group)
+}
+
+func (s *Store) olderRanges(ctx context.Context, snapshot Snapshot) byteRanges {
+	return func(offset, length int) (found []byte, err error) {
+		if offset >= 0 && length > 0 {
+			found, err = s.opts.Older.GetSnapshotRange(ctx, snapshot, int64(offset), int64(length))
+		}
+		if err == nil && len(found) != length {
+			err = errOutOfRange
+		}
+		return found, err
+	}
 }
 
 // objectRanges reads the chunks of an object one by one. They follow each other in the

@@ -41,7 +41,7 @@ func (w *testArchive) viewOfManyGroups() *view.View {
 	return v
 }
 
-// oneOlder is an archive with one snapshot.
+// oneOlder is an archive with one snapshot, which can't be read as a whole.
 type oneOlder struct {
 	archive.Older
 	snapshot archive.Snapshot
@@ -50,8 +50,8 @@ type oneOlder struct {
 
 func (o *oneOlder) LastCut() uint64               { return o.snapshot.Sequence }
 func (o *oneOlder) Snapshots() []archive.Snapshot { return []archive.Snapshot{o.snapshot} }
-func (o *oneOlder) GetSnapshot(context.Context, archive.Snapshot) ([]byte, error) {
-	return o.content, nil
+func (o *oneOlder) GetSnapshotRange(_ context.Context, _ archive.Snapshot, offset, length int64) ([]byte, error) {
+	return o.content[offset:][:length], nil
 }
 
 func TestSnapshotIsReadByGroup(t *testing.T) {

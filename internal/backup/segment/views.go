@@ -40,10 +40,15 @@ func (a *Archive) Snapshots() []archive.Snapshot { return *a.views.Load() }
 
 // GetSnapshot returns the compressed content of a snapshot.
 func (a *Archive) GetSnapshot(ctx context.Context, s archive.Snapshot) ([]byte, error) {
+	return a.GetSnapshotRange(ctx, s, 0, maxSnapshotSize)
+}
+
+// GetSnapshotRange returns some of that content, and less at its end.
+func (a *Archive) GetSnapshotRange(ctx context.Context, s archive.Snapshot, offset, length int64) ([]byte, error) {
 	if s.Bytes > maxSnapshotSize {
 		return nil, fmt.Errorf("%w: it has more than %d bytes", archive.ErrDamaged, maxSnapshotSize)
 	}
-	return a.get(ctx, viewsFolder+"/"+s.Name(), 0, int64(s.Bytes))
+	return a.get(ctx, viewsFolder+"/"+s.Name(), offset, max(min(length, int64(s.Bytes)-offset), 0))
 }
 
 // PutSnapshot stores the compressed content of a snapshot.
