@@ -230,24 +230,51 @@ func (c codec) unpack(o object, f *frame, packed []byte) ([]byte, error) {
 }
 
 // parse returns the records of a frame's lines in a range, which must overlap the frame.
-func (f *frame) parse(o object, text []byte, from, to uint64) ([]journal.Record, error) {
-	from, to = max(from, f.First), min(to, f.Last)
-	start, end, sequence := 0, 0, f.First
+// Apart from the first, it may leave out those that the subjects don't select.
+func (f *frame) parse(o object, text []byte, from, to uint64, subjects ...string) (records []journal.Record, _ error) {
+	type run struct {
+		first      uint64
+		start, end int
+	}
+	var runs []run // of wanted lines that follow each other
+	from = max(from, f.First)
+	offset, sequence := 0, f.First
 	for line := range bytes.Lines(text) {
-		if sequence < from {
-			start += len(line)
+		if sequence == from || (sequence > from && sequence <= to && mayBeSelected(line, subjects)) {
+			if len(runs) == 0 || runs[len(runs)-1].end != offset {
+				runs = append(runs, run{first: sequence, start: offset})
+			}
+			runs[len(runs)-1].end = offset + len(line)
 		}
-		if sequence <= to {
-			end += len(line)
-		}
-		sequence++
+		offset, sequence = offset+len(line), sequence+1
 	}
 	if sequence != f.Last+1 {
 		return nil, o.damaged(fmt.Sprintf("the frame of the records %d to %d has %d", f.First, f.Last, sequence-f.First))
 	}
-	records, err := export.ParseRecords(text[start:end], from)
-	if err != nil {
-		return nil, o.damaged(err)
+	for _, r := range runs {
+		more, err := export.ParseRecords(text[r.start:r.end], r.first)
+		if err != nil {
+			return nil, o.damaged(err)
+		}
+		if len(runs) == 1 {
+			return more, nil
+		}
+		records = append(records, more...)
 	}
 	return records, nil
+}
+
+// mayBeSelected looks at the subject of a line, which takes a small part of the time to decode its event.
+func mayBeSelected(line []byte, subjects []string) bool {
+	if len(subjects) == 0 {
+		return true
+	}
+	_, rest, _ := bytes.Cut(line, []byte(`,"subject`))
+	rest, isPlain := bytes.CutPrefix(rest, []byte(`":"`)) // and not in base64
+	subject, _, _ := bytes.Cut(rest, []byte(`"`))
+	return !isPlain || isSelected(string(subject), subjects)
+}
+
+func isSelected(subject string, filters []string) bool {
+	return len(filters) == 0 || slices.ContainsFunc(filters, func(filter string) bool { return matches(subject, filter) })
 }

@@ -20,10 +20,7 @@ func (a *Archive) Each(ctx context.Context, from, to uint64, subjects []string, 
 		if err != nil {
 			return err
 		}
-		batch = slices.DeleteFunc(batch, func(r journal.Record) bool {
-			isSelected := len(subjects) == 0 || slices.ContainsFunc(subjects, func(s string) bool { return matches(r.Subject, s) })
-			return !isSelected
-		})
+		batch = slices.DeleteFunc(batch, func(r journal.Record) bool { return !isSelected(r.Subject, subjects) })
 		if len(subjects) > 0 {
 			for i := range batch {
 				batch[i].Raw = bytes.Clone(batch[i].Raw) // or a page of records would keep a frame for each
@@ -51,8 +48,11 @@ func (a *Archive) nextFrame(ctx context.Context, from, to uint64, subjects []str
 			return nil
 		}
 		f := &h.Frames[i]
-		var err error
-		if batch, err = a.readFrame(ctx, o, f, from, to); err == nil && i == 0 && from <= f.First && !batch[0].Follows(o.after) {
+		text, err := a.lines(ctx, o, f)
+		if err != nil {
+			return err
+		}
+		if batch, err = f.parse(o, text, from, to, subjects...); err == nil && i == 0 && from <= f.First && !batch[0].Follows(o.after) {
 			return o.damaged("its first records are missing")
 		}
 		last = f.Last

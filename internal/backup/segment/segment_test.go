@@ -85,6 +85,26 @@ func written(tb testing.TB, records []journal.Record, every int) (dir string, a 
 	return dir, open(tb, blob.Dir(dir))
 }
 
+// A frame has the records of all groups, and decoding is most of the time to read it.
+func TestReadBySubjectDecodesNoOthers(t *testing.T) {
+	records := journalOf(t, "a", 750, 0)
+	_, a := written(t, records, 750)
+	want := []uint64{1} // the first shows that the object begins in the right place
+	for i := range records[1:] {
+		if r := &records[i+1]; r.Event.Group == "g1" {
+			want = append(want, r.Sequence)
+		}
+	}
+	batch, _, err := a.nextFrame(t.Context(), 1, a.Last(), []string{"leadership.g1.*.*"})
+	require.NoError(t, err)
+	require.Greater(t, len(want), 1)
+	require.Len(t, batch, len(want))
+	for i, sequence := range want {
+		require.Equal(t, records[sequence-1].Raw, batch[i].Raw)
+		require.Equal(t, sequence, batch[i].Sequence)
+	}
+}
+
 func TestExportWithAGap(t *testing.T) {
 	for _, after := range []int{1, 256, 300} {
 		_, a := written(t, journalOf(t, "a", 600, after), 600)
