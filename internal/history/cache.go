@@ -33,9 +33,10 @@ type cacheEntry struct {
 func (c *cache) add(value any, bytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	added := &cacheEntry{value: value, bytes: max(bytes, leastEntryBytes)}
-	added.expiry = time.AfterFunc(cacheLifetime, func() { c.drop(func(e *cacheEntry) bool { return e == added }) })
-	c.entries = append(c.entries, added)
+	// The timer must not refer to the value, because the runtime keeps a stopped one for a while.
+	var expiry *time.Timer
+	expiry = time.AfterFunc(cacheLifetime, func() { c.drop(func(e *cacheEntry) bool { return e.expiry == expiry }) })
+	c.entries = append(c.entries, &cacheEntry{value: value, bytes: max(bytes, leastEntryBytes), expiry: expiry})
 
 	total, hasOversized := 0, false
 	for i := len(c.entries) - 1; i >= 0; i-- {

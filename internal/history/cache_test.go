@@ -1,9 +1,11 @@
 package history
 
 import (
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,4 +31,21 @@ func TestCacheIsLimitedAndExpires(t *testing.T) {
 		require.False(t, has("next"))
 		require.True(t, has("b"), "a use renews it")
 	})
+}
+
+// The runtime keeps a stopped timer for a while, and with it all that its function refers to.
+func TestDroppedEntryIsFreedAtOnce(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // for a single heap of timers
+	var c cache
+	for range 20 {
+		c.add(new(int), 0)
+	}
+	large := new([1 << 10]byte)
+	pointer := weak.Make(large)
+	c.add(large, 2*cacheBytes)
+	c.add(new(int), 0)
+	defer time.AfterFunc(time.Hour, func() {}).Stop()
+	c.drop((*cacheEntry).isOversized)
+	runtime.GC()
+	require.Nil(t, pointer.Value())
 }
