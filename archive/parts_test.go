@@ -41,7 +41,7 @@ func (w *testArchive) viewOfManyGroups() *view.View {
 	return v
 }
 
-// oneOlder is an archive with one snapshot.
+// oneOlder is an archive with one snapshot, which can't be read as a whole.
 type oneOlder struct {
 	archive.Older
 	snapshot archive.Snapshot
@@ -50,8 +50,8 @@ type oneOlder struct {
 
 func (o *oneOlder) LastCut() uint64               { return o.snapshot.Sequence }
 func (o *oneOlder) Snapshots() []archive.Snapshot { return []archive.Snapshot{o.snapshot} }
-func (o *oneOlder) GetSnapshot(context.Context, archive.Snapshot) ([]byte, error) {
-	return o.content, nil
+func (o *oneOlder) GetSnapshotRange(_ context.Context, _ archive.Snapshot, offset, length int64) ([]byte, error) {
+	return o.content[offset:][:length], nil
 }
 
 func TestSnapshotIsReadByGroup(t *testing.T) {
@@ -102,4 +102,33 @@ func TestSnapshotIsReadByGroup(t *testing.T) {
 	got, err := w.store.GroupView(t.Context(), "g333", acceptAll)
 	require.NoError(t, err)
 	require.Zero(t, got.Sequence(), "an altered group is refused")
+}
+
+// A listing makes NATS load a block for each snapshot, so it is read again only after a change, by any process.
+func TestListingIsKeptUntilTheStoreChanges(t *testing.T) {
+	t.Parallel()
+	w := newTestArchive(t)
+	w.append(20)
+	first, err := w.store.Save(t.Context(), w.viewAt(10))
+	require.NoError(t, err)
+	conn := w.log.JetStream().Conn()
+	consumers, err := conn.SubscribeSync("$JS.API.CONSUMER.CREATE.OBJ_" + archive.Bucket + ".>")
+	require.NoError(t, err)
+	requireListed := func(snapshots, reads int) {
+		t.Helper()
+		require.Len(t, w.list(), snapshots)
+		require.Len(t, w.list(), snapshots)
+		require.NoError(t, conn.Flush())
+		made, _, err := consumers.Pending()
+		require.NoError(t, err)
+		require.Equal(t, reads, made)
+	}
+	requireListed(1, 0)
+
+	require.NoError(t, w.objects().Delete(t.Context(), first.Name()))
+	requireListed(0, 1)
+
+	_, err = w.newStore(100<<20).Save(t.Context(), w.viewAt(20))
+	require.NoError(t, err)
+	require.Len(t, w.list(), 1)
 }
