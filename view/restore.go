@@ -33,6 +33,17 @@ func (c *Component) MayHaveLostConfirm() bool {
 	return until.IsZero() || (t != nil && !t.Confirmed && !t.recordedAt().After(until))
 }
 
+// AwaitsLostLeader reports whether a leader that the backup lacks still has time to report.
+func (g *Group) AwaitsLostLeader(c *Component, now time.Time, live *Liveness) bool {
+	return c.IsFromBackup() && now.Sub(live.Since) < time.Duration(g.Policy.Health.StaleAfter)
+}
+
+// LeavesTermToSuccessor reports whether the holder of the backup's term should not report that it has ended in the lost time.
+// Once no successor has reported, its end must be recorded, or nothing would page. Older rules would then clear the targets.
+func (g *Group) LeavesTermToSuccessor(c *Component, now time.Time, live *Liveness) bool {
+	return g.AwaitsLostLeader(c, now, live) || (c.IsFromBackup() && !g.has(feature.LostSuccessors))
+}
+
 // RestoreReason is the reason in the records of a restore.
 const RestoreReason = "the journal was restored from a backup"
 

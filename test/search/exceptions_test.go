@@ -29,8 +29,8 @@ func (j *judge) except(e exception) {
 
 // excuseReturn returns the exception by which the target may show a term after a newer one, or "".
 func (j *judge) excuseReturn(t, newer *term) exception {
-	isLost := j.isNewJournal && newer.firstGrantStored == 0
-	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store && !isLost) {
+	isLost, hasDeferred := j.isNewJournal && newer.firstGrantStored == 0, j.route.hasAgent && !newer.isHeld()
+	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store && !isLost && !hasDeferred) {
 		return ""
 	}
 	isNews := t.firstGrantStored > newer.lastGrantStored
