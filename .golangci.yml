@@ -90,7 +90,7 @@ linters:
           files: ["**/projector/*.go", "!$test"]
           deny:
             - {pkg: github.com/leadership-journal/journald/adapters, desc: the projector does not depend on adapters}
-            - {pkg: github.com/leadership-journal/journald/server, desc: the projector does not depend on the server}
+            - {pkg: github.com/leadership-journal/journald/internal/server, desc: the projector does not depend on the server}
             - {pkg: github.com/leadership-journal/journald/journal/natslog, desc: the projector must use the journal.Log interface}
             - {pkg: github.com/leadership-journal/journald/journal/stream, desc: the projector must use the journal.Log interface}
             - {pkg: github.com/nats-io, desc: the projector must use the journal.Log interface}
@@ -100,7 +100,7 @@ linters:
           deny:
             - {pkg: github.com/leadership-journal/journald/adapters, desc: adapters do not depend on each other}
             - {pkg: github.com/leadership-journal/journald/view, desc: adapters receive documents and do not read the view}
-            - {pkg: github.com/leadership-journal/journald/server, desc: adapters do not depend on the server}
+            - {pkg: github.com/leadership-journal/journald/internal/server, desc: adapters do not depend on the server}
             - {pkg: github.com/leadership-journal/journald/journal/natslog, desc: adapters do not read the journal}
             - {pkg: github.com/leadership-journal/journald/journal/stream, desc: adapters do not read the journal}
         server:
@@ -113,7 +113,7 @@ linters:
           files: ["**/scenario/*.go", "!$test"]
           deny:
             - {pkg: github.com/leadership-journal/journald/adapters, desc: real backends come through scenario.Backend}
-            - {pkg: github.com/leadership-journal/journald/server, desc: scenarios have no server}
+            - {pkg: github.com/leadership-journal/journald/internal/server, desc: scenarios have no server}
         production:
           files: ["$all", "!$test", "!**/internal/testenv/**", "!**/conformance/**", "!**/journaldtest/**", "!**/realdemo/**"]
           deny:

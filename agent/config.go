@@ -4,7 +4,7 @@ import (
 	_ "embed" // the example
 	"time"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/policy"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/health"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/errtext"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/lib/program"

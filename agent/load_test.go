@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/agent"
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/policy"
 )
 

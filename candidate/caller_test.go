@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/service/campaign"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/view"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 // switchedClient reaches one journal after another, and is refused while it has none.

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"

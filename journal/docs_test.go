@@ -34,7 +34,7 @@ func TestDocumentedEvents(t *testing.T) {
 			Schemas map[string]schema `json:"schemas"`
 		} `json:"components"`
 	}
-	text, err := os.ReadFile("../server/assets/openapi.json")
+	text, err := os.ReadFile("../internal/server/assets/openapi.json")
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &api))
 	for _, kind := range journal.Kinds() {

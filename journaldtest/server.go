@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backends"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/node"
 )
 

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/view"
 )
 

@@ -3,7 +3,7 @@ package projector
 import (
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )

@@ -19,11 +19,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/replay/export"
-	"github.com/leadership-journal/journald/scenario"
 )
 
 // exportScenario runs a scenario and exports its journal to a file.

@@ -20,9 +20,9 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
-	"github.com/leadership-journal/journald/archive/ledger"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/snapshot"
+	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
@@ -85,7 +85,7 @@ func (s *exposedServer) currentView() *view.View {
 // save stores a snapshot beside those of the server.
 func (s *exposedServer) save(v *view.View) {
 	s.t.Helper()
-	store, err := archive.New(s.js, archive.Options{Records: natsRecords{s.js}, MaxBytes: 1 << 20, Logger: slog.New(slog.DiscardHandler)})
+	store, err := snapshot.New(s.js, snapshot.Options{Records: natsRecords{s.js}, MaxBytes: 1 << 20, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(s.t, err)
 	_, err = store.Save(s.t.Context(), v)
 	require.NoError(s.t, err)
@@ -94,7 +94,7 @@ func (s *exposedServer) save(v *view.View) {
 // editSnapshot changes the content of a stored snapshot.
 func (s *exposedServer) editSnapshot(edit func([]byte) []byte) {
 	s.t.Helper()
-	objects, err := s.js.ObjectStore(s.t.Context(), archive.Bucket)
+	objects, err := s.js.ObjectStore(s.t.Context(), snapshot.Bucket)
 	require.NoError(s.t, err)
 	all, err := objects.List(s.t.Context())
 	require.NoError(s.t, err)

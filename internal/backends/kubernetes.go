@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/leadership-journal/journald/adapters/k8s"
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/observer/kubernetes"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
 	"github.com/leadership-journal/journald/projector"

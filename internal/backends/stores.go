@@ -9,7 +9,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/observer/consul"
 	"github.com/leadership-journal/journald/internal/observer/etcd"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/adapters/zk"
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/projector"

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -141,7 +141,7 @@ func (b *Backup) ensureRestore(ctx context.Context) error {
 
 // archiveLiveView stores a snapshot of the live journal at the archive's end.
 func (b *Backup) archiveLiveView(ctx context.Context) error {
-	v, err := b.opts.Snapshots.View(ctx, func(archive.Snapshot) bool { return true })
+	v, err := b.opts.Snapshots.View(ctx, func(snapshot.Snapshot) bool { return true })
 	if err == nil {
 		err = b.catchUp(ctx)
 	}
@@ -156,7 +156,7 @@ func (b *Backup) archiveLiveView(ctx context.Context) error {
 
 func (b *Backup) archiveView(ctx context.Context, v *view.View) error {
 	return b.read(ctx, v.Sequence(), v.Sequence(), func(last []journal.Record) error {
-		snapshot, content, err := archive.Pack(v, &last[0])
+		snapshot, content, err := snapshot.Pack(v, &last[0])
 		if err != nil {
 			return err
 		}

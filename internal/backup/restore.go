@@ -12,13 +12,13 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/policy"
@@ -189,7 +189,7 @@ func (r *Restore) continueAfter(ctx context.Context, w *segment.Writer, v *view.
 	}
 	r.logStep(ctx, "recorded")
 
-	snapshot, content, err := archive.Pack(v, &records[len(records)-1])
+	snapshot, content, err := snapshot.Pack(v, &records[len(records)-1])
 	if err == nil {
 		err = r.Archive.PutSnapshot(ctx, snapshot, r.identity().Stamp(content))
 	}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -48,7 +48,7 @@ func (h *Views) present() (p present) {
 }
 
 // begin returns a fold from the newest snapshot that fits. It has all groups if the ties since then are not known.
-func (h *Views) begin(ctx context.Context, group string, fits func(archive.Snapshot) bool) (*fold, error) {
+func (h *Views) begin(ctx context.Context, group string, fits func(snapshot.Snapshot) bool) (*fold, error) {
 	if f, err := h.beginGroup(ctx, group, h.present().Since, fits); f != nil || err != nil {
 		return f, err
 	}
@@ -56,7 +56,7 @@ func (h *Views) begin(ctx context.Context, group string, fits func(archive.Snaps
 	return h.beginAll(ctx, fits)
 }
 
-func (h *Views) beginAll(ctx context.Context, fits func(archive.Snapshot) bool) (*fold, error) {
+func (h *Views) beginAll(ctx context.Context, fits func(snapshot.Snapshot) bool) (*fold, error) {
 	v, err := h.snapshot(ctx, AllGroups, fits)
 	if err != nil {
 		return nil, err
@@ -66,11 +66,11 @@ func (h *Views) beginAll(ctx context.Context, fits func(archive.Snapshot) bool) 
 }
 
 // beginGroup returns the fold of one group, or nil if it would have to begin before a sequence.
-func (h *Views) beginGroup(ctx context.Context, group string, earliest uint64, fits func(archive.Snapshot) bool) (*fold, error) {
+func (h *Views) beginGroup(ctx context.Context, group string, earliest uint64, fits func(snapshot.Snapshot) bool) (*fold, error) {
 	if group == AllGroups || group == "_" {
 		return nil, nil
 	}
-	v, err := h.snapshot(ctx, group, func(s archive.Snapshot) bool { return s.Sequence >= earliest && fits(s) })
+	v, err := h.snapshot(ctx, group, func(s snapshot.Snapshot) bool { return s.Sequence >= earliest && fits(s) })
 	if err != nil || v.Sequence() < earliest {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (h *Views) beginGroup(ctx context.Context, group string, earliest uint64, f
 }
 
 // snapshot loads the newest one that fits. Snapshots only save time, so it falls back to an empty view if none can be read.
-func (h *Views) snapshot(ctx context.Context, group string, fits func(archive.Snapshot) bool) (v *view.View, err error) {
+func (h *Views) snapshot(ctx context.Context, group string, fits func(snapshot.Snapshot) bool) (v *view.View, err error) {
 	switch store := h.Archive.(type) {
 	case nil:
 		return view.New(), nil
@@ -96,8 +96,8 @@ func (h *Views) snapshot(ctx context.Context, group string, fits func(archive.Sn
 }
 
 // upTo accepts the snapshots that are not after a sequence.
-func upTo(sequence uint64) func(archive.Snapshot) bool {
-	return func(s archive.Snapshot) bool { return s.Sequence <= sequence }
+func upTo(sequence uint64) func(snapshot.Snapshot) bool {
+	return func(s snapshot.Snapshot) bool { return s.Sequence <= sequence }
 }
 
 // errStopReading is returned by a callback that has read enough.

@@ -15,11 +15,11 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/internal/sim/generate"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
@@ -40,7 +40,7 @@ type past struct {
 }
 
 type storedSnapshot struct {
-	archive.Snapshot
+	snapshot.Snapshot
 	restore func() (*view.View, error)
 }
 
@@ -51,7 +51,7 @@ func newPast(t *testing.T, all []journal.Record, every, old int) *past {
 		if p.now.Apply(&all[i]); (i+1)%every != 0 {
 			continue
 		}
-		s, packed, err := archive.Pack(p.now, &all[i])
+		s, packed, err := snapshot.Pack(p.now, &all[i])
 		require.NoError(t, err)
 		restore := func() (*view.View, error) { return s.Unpack(packed) }
 		if i < old {
@@ -115,7 +115,7 @@ func (p *past) lastOn(_ context.Context, subject string) (uint64, error) {
 	return 0, nil
 }
 
-func (p *past) View(_ context.Context, fits func(archive.Snapshot) bool) (*view.View, error) {
+func (p *past) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error) {
 	for _, s := range slices.Backward(p.snapshots) {
 		if fits(s.Snapshot) {
 			return s.restore()

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -26,7 +26,7 @@ type Range struct {
 
 // Range begins a replay at the last snapshot before its range. It gives the entries of one from the first record.
 func (h *Views) Range(ctx context.Context, o replay.Options) (*Range, error) {
-	r, err := h.rangeFrom(ctx, o, func(s archive.Snapshot) bool {
+	r, err := h.rangeFrom(ctx, o, func(s snapshot.Snapshot) bool {
 		return o.From.Before(s.Sequence, s.Time) && !o.To.After(s.Sequence, s.Time)
 	})
 	if err != nil {
@@ -44,9 +44,9 @@ func (h *Views) Range(ctx context.Context, o replay.Options) (*Range, error) {
 	return r, nil
 }
 
-func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(archive.Snapshot) bool) (r *Range, err error) {
+func (h *Views) rangeFrom(ctx context.Context, o replay.Options, fits func(snapshot.Snapshot) bool) (r *Range, err error) {
 	r = &Range{options: o, now: h.present()}
-	isKnown := func(s archive.Snapshot) bool { return s.Sequence <= r.now.sequence && fits(s) }
+	isKnown := func(s snapshot.Snapshot) bool { return s.Sequence <= r.now.sequence && fits(s) }
 	if r.fold, err = h.beginGroup(ctx, o.Group, r.now.earliestRange(), isKnown); r.fold == nil && err == nil {
 		r.fold, err = h.begin(ctx, AllGroups, isKnown)
 	}
@@ -101,7 +101,7 @@ func (r *Range) catchUp(ctx context.Context, group string, components []string) 
 		before = min(before, r.fold.view.Component(group, name).Epoch)
 	}
 	o := replay.Options{Group: group, From: replay.Position{Sequence: start + 1}}
-	earlier, err := r.fold.rangeFrom(ctx, o, func(s archive.Snapshot) bool {
+	earlier, err := r.fold.rangeFrom(ctx, o, func(s snapshot.Snapshot) bool {
 		return s.Sequence < before && s.Sequence > r.now.Since // an older one may have to be read as a whole
 	})
 	if err != nil {

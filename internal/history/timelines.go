@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/tracker"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
@@ -175,7 +175,7 @@ func (t *Timelines) ofGroup(ctx context.Context, group string, from replay.Posit
 		return x.fold.group == group && x.fold.sequence >= now.Since && x.Extent().StartsBefore(from)
 	})
 	if x == nil {
-		f, err := t.views.beginGroup(ctx, group, now.Since, func(s archive.Snapshot) bool {
+		f, err := t.views.beginGroup(ctx, group, now.Since, func(s snapshot.Snapshot) bool {
 			return s.Sequence <= now.sequence && from.Before(s.Sequence, s.Time)
 		})
 		if f == nil {

@@ -12,11 +12,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/internal/history/timeline"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
@@ -50,9 +50,9 @@ func (m *monthOfTerms) Each(_ context.Context, q records.Query, yield func(*jour
 }
 
 // View implements [Archive].
-func (m *monthOfTerms) View(_ context.Context, fits func(archive.Snapshot) bool) (*view.View, error) {
+func (m *monthOfTerms) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error) {
 	n := len(m.records)
-	for n > 0 && !fits(archive.Snapshot{Sequence: uint64(n), Time: m.records[n-1].Time}) {
+	for n > 0 && !fits(snapshot.Snapshot{Sequence: uint64(n), Time: m.records[n-1].Time}) {
 		n -= 24
 	}
 	v := view.New()

@@ -9,30 +9,30 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/access/quota"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 	"github.com/leadership-journal/journald/view"
 )
 
-// Archive has the snapshots of the view; [archive.Store] implements it.
+// Archive has the snapshots of the view; [snapshot.Store] implements it.
 type Archive interface {
 	// List returns all snapshots in the order of their sequences.
-	List(ctx context.Context) ([]archive.Snapshot, error)
+	List(ctx context.Context) ([]snapshot.Snapshot, error)
 
 	// View returns the newest valid snapshot for which fits returns
 	// true. If there is none, it returns an empty view.
-	View(ctx context.Context, fits func(archive.Snapshot) bool) (*view.View, error)
+	View(ctx context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error)
 
 	// Text returns the stored bytes of a snapshot without verifying them.
-	Text(ctx context.Context, s archive.Snapshot) ([]byte, error)
+	Text(ctx context.Context, s snapshot.Snapshot) ([]byte, error)
 }
 
-// groupArchive can read the snapshot of one group, as [archive.Store] does.
+// groupArchive can read the snapshot of one group, as [snapshot.Store] does.
 type groupArchive interface {
-	GroupView(ctx context.Context, group string, fits func(archive.Snapshot) bool) (*view.View, error)
+	GroupView(ctx context.Context, group string, fits func(snapshot.Snapshot) bool) (*view.View, error)
 }
 
 const maxReplays = 2 // concurrent replays
@@ -188,7 +188,7 @@ func (h *Views) beforeFirstRecordError(ctx context.Context) error {
 // restore returns the view at a position. last is the newest record in the journal.
 func (h *Views) restore(ctx context.Context, group string, position replay.Position, last uint64) (*historicView, error) {
 	end := cmp.Or(position.Sequence, last)
-	fits := func(s archive.Snapshot) bool { return s.Sequence <= end && !position.After(s.Sequence, s.Time) }
+	fits := func(s snapshot.Snapshot) bool { return s.Sequence <= end && !position.After(s.Sequence, s.Time) }
 	hv := &historicView{group: group}
 	f, err := h.begin(ctx, group, fits)
 	if err == nil && f.group != AllGroups {

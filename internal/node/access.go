@@ -13,16 +13,16 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/access/jwtauth"
 	"github.com/leadership-journal/journald/internal/access/keyfile"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/backends"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/reread"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
 	"github.com/leadership-journal/journald/internal/nats/sessionkey"
-	"github.com/leadership-journal/journald/server"
+	"github.com/leadership-journal/journald/internal/server"
 )
 
 // enableTLS wraps the listener of the HTTP API in TLS. It does nothing if no

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/source"
@@ -113,7 +113,7 @@ func testDataDirectory(t *testing.T, f *fixture) {
 	require.Less(t, n.Log.LastCut(), f.Summary.Last)
 	require.GreaterOrEqual(t, n.Projector.InitialSequence(), n.Log.LastCut(), "a start must not depend on the archive")
 
-	v, err := n.Archive.View(t.Context(), func(s archive.Snapshot) bool { return s.Sequence <= f.Summary.Last })
+	v, err := n.Archive.View(t.Context(), func(s snapshot.Snapshot) bool { return s.Sequence <= f.Summary.Last })
 	require.NoError(t, err)
 	f.replay(t, "http://"+n.Address(), v)
 }

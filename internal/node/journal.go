@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/tlsfile"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/server"
 )
 
 // OpenForImport opens the journal that a node with these settings would use, and

@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/policy"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -18,7 +18,7 @@ const snapshotTimeout = 30 * time.Second
 //
 // Snapshots merely speed up the start. If none can be read, openArchive returns
 // nil and no error, and the same state is rebuilt from the first record.
-func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.View, err error) {
+func (n *Node) openArchive(ctx context.Context, replicas int) (restored *view.View, err error) {
 	info, err := n.Log.Info(ctx)
 	if err != nil {
 		return nil, unreachable(fmt.Errorf("read the journal: %w", err))
@@ -26,11 +26,11 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 
 	// Snapshots may use a fixed fraction of the journal's size limit.
 	maxBytes := max(int64(info.MaxBytes)/storesize.SnapshotShare, 1) //nolint:gosec // was an int64
-	var older archive.Older
+	var older snapshot.Older
 	if n.segments != nil {
 		older = archived{n.segments, n.Log}
 	}
-	n.Archive, err = archive.New(n.Log.JetStream(), archive.Options{
+	n.Archive, err = snapshot.New(n.Log.JetStream(), snapshot.Options{
 		Older:    older,
 		Identity: n.Log.Identity(),
 		Records:  n.Log,
@@ -45,22 +45,22 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (snapshot *view.Vi
 	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
 
-	anySnapshot := func(archive.Snapshot) bool { return true }
-	snapshot, err = n.Archive.View(ctx, anySnapshot)
+	anySnapshot := func(snapshot.Snapshot) bool { return true }
+	restored, err = n.Archive.View(ctx, anySnapshot)
 	if err != nil {
 		n.logger.ErrorContext(ctx, "no snapshot is readable, reading the whole journal", "error", err)
 		return nil, nil
 	}
-	if snapshot.Sequence() > 0 {
-		n.logger.InfoContext(ctx, "starting from a snapshot", "sequence", snapshot.Sequence())
+	if restored.Sequence() > 0 {
+		n.logger.InfoContext(ctx, "starting from a snapshot", "sequence", restored.Sequence())
 	}
-	return snapshot, nil
+	return restored, nil
 }
 
 // newKeeper returns the background task that stores snapshots and signed
 // checkpoints. Of the instances that share a journal, the active one does this.
-func (n *Node) newKeeper() (*archive.Keeper, error) {
-	return archive.NewKeeper(archive.KeeperOptions{
+func (n *Node) newKeeper() (*snapshot.Keeper, error) {
+	return snapshot.NewKeeper(snapshot.KeeperOptions{
 		Store:  n.Archive,
 		Log:    n.Log,
 		Sealer: n.seals.sealer,

@@ -6,8 +6,8 @@ import (
 
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/nats/identity"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/service/status"
-	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )
 

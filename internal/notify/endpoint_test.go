@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/notify"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/policy"

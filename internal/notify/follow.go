@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -16,7 +16,7 @@ var errEnough = errors.New("enough records were read")
 
 // openFeed returns a feed of the wanted notifications after a record.
 func openFeed(ctx context.Context, opts *Options, after uint64, wants func(*notification) bool) (*feed, error) {
-	start, err := opts.Archive.View(ctx, func(s archive.Snapshot) bool { return s.Sequence <= after })
+	start, err := opts.Archive.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence <= after })
 	if errors.Is(err, api.ErrLost) {
 		start, err = view.New(), nil // follow gets past the loss
 	}
@@ -68,7 +68,7 @@ func (f *feed) skipLoss(ctx context.Context) ([]*notification, error) {
 		if next.Sequence <= from {
 			continue
 		}
-		v, err := f.opts.Archive.View(ctx, func(s archive.Snapshot) bool { return s.Sequence == next.Sequence })
+		v, err := f.opts.Archive.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence == next.Sequence })
 		if err != nil && !errors.Is(err, api.ErrLost) {
 			return nil, err
 		}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 )
 
 const (

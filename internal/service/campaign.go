@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/eventtext"
 	"github.com/leadership-journal/journald/internal/service/campaign"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/view"
 )
 

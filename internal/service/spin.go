@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 // A candidate may be told to ask again at once spinBurst times in a row, and then once in each spinRefill.

@@ -1,6 +1,6 @@
 package sim
 
-import "github.com/leadership-journal/journald/alive"
+import "github.com/leadership-journal/journald/journal/alive"
 
 // Heartbeats is the bucket of heartbeats in memory, for the candidates of one
 // group. It is not safe for concurrent use.

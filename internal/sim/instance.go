@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"

@@ -95,8 +95,8 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 			"projector is built of journal/stream, through projector: only what is above journal/stream may be",
 		},
 		{
-			"sideways", "server/x.go", `package server; import _ "example.org/j/scenario"`, upward,
-			"server is built of scenario, through server: only what is above scenario may be",
+			"sideways", "internal/server/x.go", `package server; import _ "example.org/j/internal/scenario"`, upward,
+			"internal/server is built of internal/scenario, through internal/server: only what is above internal/scenario may be",
 		},
 		{
 			"adapter to adapter", "adapters/k8s/x.go", `package k8s; import _ "example.org/j/adapters/kv"`, unwired,
@@ -106,14 +106,14 @@ func TestRulesFindWhatBreaksThem(t *testing.T) {
 			"a helper to an adapter", "internal/x/x.go", `package x; import _ "example.org/j/adapters/kv/inner"`, unwired,
 			"internal/x imports adapters/kv/inner: only cmd, node and backends may import an adapter",
 		},
-		{"cmd", "server/x.go", `package server; import _ "example.org/j/cmd/d"`, unwired, "server imports cmd/d: nobody imports cmd"},
+		{"cmd", "internal/server/x.go", `package server; import _ "example.org/j/cmd/d"`, unwired, "internal/server imports cmd/d: nobody imports cmd"},
 		{
 			"command to command", "cmd/journald/internal/audit/x.go", `package audit; import _ "example.org/j/cmd/journald/internal/query"`, unwired,
 			"cmd/journald/internal/audit imports cmd/journald/internal/query: what commands share belongs in cli",
 		},
 		{
-			"testenv", "server/x.go", `package server; import _ "example.org/j/internal/testenv"`, unwired,
-			"server imports internal/testenv, which is for tests",
+			"testenv", "internal/server/x.go", `package server; import _ "example.org/j/internal/testenv"`, unwired,
+			"internal/server imports internal/testenv, which is for tests",
 		},
 		{
 			"up in internal", "internal/lib/x/x.go", `package x; import _ "example.org/j/internal/api"`, tangled,

@@ -63,7 +63,7 @@ func documentedRules(t *testing.T, root fs.FS) (rules []string) {
 func sources(t *testing.T, root fs.FS) map[string]string {
 	t.Helper()
 	files := map[string]string{}
-	for _, pattern := range []string{"scenarios/*/*.yaml", "scenario/testdata/rules/*.yaml", "view/testdata/stories/*.txt"} {
+	for _, pattern := range []string{"test/scenarios/*/*.yaml", "internal/scenario/testdata/rules/*.yaml", "view/testdata/stories/*.txt"} {
 		names, err := fs.Glob(root, pattern)
 		require.NoError(t, err)
 		require.NotEmpty(t, names, pattern)

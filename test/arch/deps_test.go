@@ -30,5 +30,5 @@ func heavyDeps(t *testing.T, packages ...string) []string {
 
 func TestSDKLinksNoServer(t *testing.T) {
 	require.NotEmpty(t, heavyDeps(t, "./journal/stream"), "the embedded server is found where it is")
-	require.Empty(t, heavyDeps(t, "./candidate", "./client", "./agent", "./health", "./journal/natslog", "./server", "./replay/source"))
+	require.Empty(t, heavyDeps(t, "./candidate", "./client", "./agent", "./health", "./journal/natslog", "./internal/server", "./replay/source"))
 }

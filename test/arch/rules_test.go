@@ -15,16 +15,16 @@ func layers() [][]string {
 		{"policy", "internal/lib/nearest"},
 		{"journal"},
 		{"view"},
-		{"alive"},
+		{"journal/alive"},
 		{"projector"},
 		{"internal/sim"},
 		{"journal/natslog"},
 		{"internal/nats/natsserver"},
 		{"journal/stream"},
 		{"replay/seal"},
-		{"archive"},
+		{"internal/snapshot"},
 		{"replay"},
-		{"adapters/k8s", "adapters/kv", "adapters/zk", "client", "health", "scenario", "server", "config"},
+		{"adapters/k8s", "adapters/kv", "adapters/zk", "client", "health", "internal/scenario", "internal/server", "internal/config"},
 		{"candidate"},
 		{"agent", "internal/node"},
 		{"cmd", "test/chaos/cmd", "journaldtest", "examples"},
@@ -108,8 +108,8 @@ func wires(dir string) bool {
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
 	return []string{
-		"lib", "tracker", "wire", "api", "access", "nats", "observer", "sim", "history", "backup",
-		"service", "metrics", "backends", "notify", "node", "testenv",
+		"lib", "tracker", "wire", "api", "access", "nats", "snapshot", "config", "observer", "sim", "scenario", "history",
+		"backup", "service", "metrics", "server", "backends", "notify", "node", "testenv",
 	}
 }
 

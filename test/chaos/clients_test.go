@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 func (j *journald) campaign(w *worker) {

@@ -270,7 +270,7 @@ func TestExport(t *testing.T) {
 func TestScenarios(t *testing.T) {
 	s := newShell(t)
 	serve(s)
-	s.Link(root + "scenarios")
+	s.Link(root + "test")
 	s.Replace = []string{"GROUP", "demo", "scenarios/*", "scenarios/publish"} // make test runs them all
 	s.Follow(page(t, "reference/scenarios"))
 	require.Contains(t, s.Run("cat incident.yaml"), "http://web-1:8080")

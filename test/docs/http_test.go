@@ -20,7 +20,7 @@ import (
 
 const httpIntroduction = `# HTTP routes
 
-[openapi.json](../../server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
+[openapi.json](../../internal/server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
 these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
 
 With access control on, the sender needs the [right](../operations/security.md#roles) in the last column, for the group and component that
@@ -47,7 +47,7 @@ func operations(t *testing.T) (all []operation) {
 	var api struct {
 		Paths map[string]map[string]operation
 	}
-	require.NoError(t, json.Unmarshal([]byte(readFiles(t, root+"server/assets/openapi.json")), &api))
+	require.NoError(t, json.Unmarshal([]byte(readFiles(t, root+"internal/server/assets/openapi.json")), &api))
 	for _, path := range slices.Sorted(maps.Keys(api.Paths)) {
 		for _, method := range slices.Sorted(maps.Keys(api.Paths[path])) {
 			o := api.Paths[path][method]

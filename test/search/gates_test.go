@@ -8,10 +8,10 @@ import (
 	"math"
 	"testing/synctest"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/lib/stepwise"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/projector"
 )
 

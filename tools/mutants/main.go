@@ -51,7 +51,7 @@ func areas() []area {
 // testDir returns the package of the tests. The services are tested through their routes.
 func (a area) testDir() string {
 	if strings.HasPrefix(a.dir, "internal/service/") {
-		return "server"
+		return "internal/server"
 	}
 	return a.dir
 }

@@ -12,9 +12,9 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/replay/export"
 )
 
@@ -38,7 +38,7 @@ type Archive struct {
 	frames  *lru.Cache[[32]byte, []byte]  // by checksum
 
 	listed   atomic.Pointer[catalog]
-	views    atomic.Pointer[[]archive.Snapshot]
+	views    atomic.Pointer[[]snapshot.Snapshot]
 	accepted atomic.Uint64
 	aside    atomic.Pointer[map[string]bool] // names of hidden objects
 
@@ -50,7 +50,7 @@ type Archive struct {
 func New(store blob.Store) (*Archive, error) {
 	a := &Archive{store: store, distrusted: map[object]bool{}}
 	a.listed.Store(&catalog{})
-	a.views.Store(&[]archive.Snapshot{})
+	a.views.Store(&[]snapshot.Snapshot{})
 	a.aside.Store(&map[string]bool{})
 	var errs [4]error
 	a.codec, errs[0] = newCodec()

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 
@@ -27,6 +27,6 @@ func TestLimits(t *testing.T) {
 		_, err = a.codec.decodeHeader(o, text)
 		require.ErrorContains(t, err, "more than 1024")
 	}
-	_, err := a.GetSnapshot(t.Context(), archive.Snapshot{Bytes: maxSnapshotSize + 1})
-	require.ErrorIs(t, err, archive.ErrDamaged)
+	_, err := a.GetSnapshot(t.Context(), snapshot.Snapshot{Bytes: maxSnapshotSize + 1})
+	require.ErrorIs(t, err, snapshot.ErrDamaged)
 }

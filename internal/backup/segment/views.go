@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -23,45 +23,45 @@ func (a *Archive) RefreshSnapshots(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var snapshots []archive.Snapshot
+	var snapshots []snapshot.Snapshot
 	for _, entry := range entries {
-		if s, ok := archive.ParseName(strings.TrimPrefix(entry.Name, viewsFolder+"/")); ok && !(*a.aside.Load())[entry.Name] {
+		if s, ok := snapshot.ParseName(strings.TrimPrefix(entry.Name, viewsFolder+"/")); ok && !(*a.aside.Load())[entry.Name] {
 			s.Bytes = uint64(entry.Size)
 			snapshots = append(snapshots, s)
 		}
 	}
-	slices.SortFunc(snapshots, func(a, b archive.Snapshot) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	slices.SortFunc(snapshots, func(a, b snapshot.Snapshot) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	a.views.Store(&snapshots)
 	return nil
 }
 
 // Snapshots returns the last listing of the snapshots, the oldest first.
-func (a *Archive) Snapshots() []archive.Snapshot { return *a.views.Load() }
+func (a *Archive) Snapshots() []snapshot.Snapshot { return *a.views.Load() }
 
 // GetSnapshot returns the compressed content of a snapshot.
-func (a *Archive) GetSnapshot(ctx context.Context, s archive.Snapshot) ([]byte, error) {
+func (a *Archive) GetSnapshot(ctx context.Context, s snapshot.Snapshot) ([]byte, error) {
 	return a.GetSnapshotRange(ctx, s, 0, maxSnapshotSize)
 }
 
 // GetSnapshotRange returns some of that content, and less at its end.
-func (a *Archive) GetSnapshotRange(ctx context.Context, s archive.Snapshot, offset, length int64) ([]byte, error) {
+func (a *Archive) GetSnapshotRange(ctx context.Context, s snapshot.Snapshot, offset, length int64) ([]byte, error) {
 	if s.Bytes > maxSnapshotSize {
-		return nil, fmt.Errorf("%w: it has more than %d bytes", archive.ErrDamaged, maxSnapshotSize)
+		return nil, fmt.Errorf("%w: it has more than %d bytes", snapshot.ErrDamaged, maxSnapshotSize)
 	}
 	return a.get(ctx, viewsFolder+"/"+s.Name(), offset, max(min(length, int64(s.Bytes)-offset), 0))
 }
 
 // PutSnapshot stores the compressed content of a snapshot.
-func (a *Archive) PutSnapshot(ctx context.Context, s archive.Snapshot, content []byte) error {
+func (a *Archive) PutSnapshot(ctx context.Context, s snapshot.Snapshot, content []byte) error {
 	if err := a.put(ctx, viewsFolder+"/"+s.Name(), content); err != nil {
 		return err
 	}
 	return a.RefreshSnapshots(ctx)
 }
 
-// LoadSnapshot returns the view in a snapshot. The error wraps [archive.ErrDamaged]
+// LoadSnapshot returns the view in a snapshot. The error wraps [snapshot.ErrDamaged]
 // unless its name fits both its content and the archived record.
-func (a *Archive) LoadSnapshot(ctx context.Context, s archive.Snapshot) (*view.View, error) {
+func (a *Archive) LoadSnapshot(ctx context.Context, s snapshot.Snapshot) (*view.View, error) {
 	isOurs := false
 	err := a.Each(ctx, s.Sequence, s.Sequence, nil, func(batch []journal.Record) error {
 		isOurs = namesRecord(s.Name(), &batch[0])
@@ -71,7 +71,7 @@ func (a *Archive) LoadSnapshot(ctx context.Context, s archive.Snapshot) (*view.V
 		return nil, err
 	}
 	if !isOurs {
-		return nil, fmt.Errorf("%w: it is of another journal", archive.ErrDamaged)
+		return nil, fmt.Errorf("%w: it is of another journal", snapshot.ErrDamaged)
 	}
 	content, err := a.GetSnapshot(ctx, s)
 	if err != nil {
@@ -82,11 +82,11 @@ func (a *Archive) LoadSnapshot(ctx context.Context, s archive.Snapshot) (*view.V
 
 // UsableSnapshots returns those that a restore tries, in its order. A newer version
 // comes first, since an older program may not have known the rules of its records.
-func (a *Archive) UsableSnapshots() []archive.Snapshot {
-	usable := slices.DeleteFunc(slices.Clone(a.Snapshots()), func(s archive.Snapshot) bool {
+func (a *Archive) UsableSnapshots() []snapshot.Snapshot {
+	usable := slices.DeleteFunc(slices.Clone(a.Snapshots()), func(s snapshot.Snapshot) bool {
 		return s.Sequence > a.Last() || !view.Reads(view.HashVersion(s.ViewHash))
 	})
-	slices.SortFunc(usable, func(a, b archive.Snapshot) int {
+	slices.SortFunc(usable, func(a, b snapshot.Snapshot) int {
 		return cmp.Or(view.HashVersion(b.ViewHash)-view.HashVersion(a.ViewHash), cmp.Compare(b.Sequence, a.Sequence))
 	})
 	return usable
@@ -167,7 +167,7 @@ func (a *Archive) confirm(ctx context.Context, v *view.View, last uint64) (isCon
 		case hash == c.ViewHash:
 			return true, nil
 		case view.HashVersion(hash) == view.HashVersion(c.ViewHash):
-			mismatch = fmt.Errorf("%w: it does not lead to the checkpoint of record %d", archive.ErrDamaged, c.Sequence)
+			mismatch = fmt.Errorf("%w: it does not lead to the checkpoint of record %d", snapshot.ErrDamaged, c.Sequence)
 		}
 	}
 	return false, mismatch
@@ -185,7 +185,7 @@ func (a *Archive) advance(ctx context.Context, v *view.View, to uint64) error {
 // CheckRules returns [view.ErrNewerRules] if the last listing has a snapshot under such rules, as
 // it does before their takeover leaves the stream. Only then does it read records, to name the release.
 func (a *Archive) CheckRules(ctx context.Context) error {
-	if !slices.ContainsFunc(a.Snapshots(), func(s archive.Snapshot) bool { return view.HashVersion(s.ViewHash) > view.Version }) {
+	if !slices.ContainsFunc(a.Snapshots(), func(s snapshot.Snapshot) bool { return view.HashVersion(s.ViewHash) > view.Version }) {
 		return nil
 	}
 	from := uint64(1)

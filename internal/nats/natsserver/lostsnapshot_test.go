@@ -14,7 +14,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/nats/cluster"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/node"

@@ -60,7 +60,7 @@ func TestChannelsAgree(t *testing.T) {
 		live := open(t, inMemory, nil)
 		a := ask(t, live, then)
 		require.Equal(t, a, ask(t, open(t, exported(t, records), nil), then), "from a file")
-		start := snapshot(t, records[:rapid.IntRange(1, len(records)).Draw(t, "restart")])
+		start := restoredView(t, records[:rapid.IntRange(1, len(records)).Draw(t, "restart")])
 		require.Equal(t, a, ask(t, open(t, inMemory, start), then), "after a restart")
 
 		a.compareTerms(t)
@@ -86,7 +86,7 @@ func exported(t *rapid.T, records []journal.Record) Source {
 	return func(fn func([]journal.Record) error) error { return reader.EachFast(t.Context(), 0, fn) }
 }
 
-func snapshot(t *rapid.T, records []journal.Record) *view.View {
+func restoredView(t *rapid.T, records []journal.Record) *view.View {
 	v := view.New()
 	for i := range records {
 		v.Apply(&records[i])

@@ -17,10 +17,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/server"
 	"github.com/leadership-journal/journald/view"
 )
 

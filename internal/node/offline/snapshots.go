@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/leadership-journal/journald/archive"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -22,12 +22,12 @@ func (s *spool) addSnapshot(v *view.View) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.snapshots = append(s.snapshots, spooledSnapshot{archive.Snapshot{Sequence: v.Sequence(), Time: v.Time()}, s.size, int64(text.Len())})
+	s.snapshots = append(s.snapshots, spooledSnapshot{snapshot.Snapshot{Sequence: v.Sequence(), Time: v.Time()}, s.size, int64(text.Len())})
 	return s.write(text.Bytes())
 }
 
 // View implements [server.Archive].
-func (s *spool) View(_ context.Context, fits func(archive.Snapshot) bool) (*view.View, error) {
+func (s *spool) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, snapshot := range slices.Backward(s.snapshots) {
@@ -39,7 +39,7 @@ func (s *spool) View(_ context.Context, fits func(archive.Snapshot) bool) (*view
 }
 
 // List implements [server.Archive]. The snapshots are no part of the export, so none is offered.
-func (*spool) List(context.Context) ([]archive.Snapshot, error) { return nil, nil }
+func (*spool) List(context.Context) ([]snapshot.Snapshot, error) { return nil, nil }
 
 // Text implements [server.Archive].
-func (*spool) Text(context.Context, archive.Snapshot) ([]byte, error) { return nil, os.ErrNotExist }
+func (*spool) Text(context.Context, snapshot.Snapshot) ([]byte, error) { return nil, os.ErrNotExist }

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/history/records"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
 )
@@ -37,7 +37,7 @@ type spooled struct {
 }
 
 type spooledSnapshot struct {
-	archive.Snapshot
+	snapshot.Snapshot
 	offset, length int64
 }
 

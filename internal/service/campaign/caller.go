@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 // caller is the sender of a request in progress, in either kind of election.

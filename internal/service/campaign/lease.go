@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/view"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 // report is one report of a lock in progress. It reads and writes, while [lockFacts] decides.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/leadership-journal/journald/alive"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 const (

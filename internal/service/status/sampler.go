@@ -18,12 +18,12 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/identity"
 	"github.com/leadership-journal/journald/internal/nats/natsconn"
 	"github.com/leadership-journal/journald/internal/observer"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/journal/natslog"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/view"

@@ -1,4 +1,4 @@
-// Package scenariofiles finds the files in scenarios/ for the tests of any package.
+// Package scenariofiles finds the files in test/scenarios/ for the tests of any package.
 package scenariofiles
 
 import (
@@ -26,7 +26,7 @@ func Find(tb testing.TB, pattern string) map[string]string {
 		root = filepath.Dir(root)
 	}
 
-	found, err := filepath.Glob(filepath.Join(root, "scenarios", pattern+".yaml"))
+	found, err := filepath.Glob(filepath.Join(root, "test", "scenarios", pattern+".yaml"))
 	require.NoError(tb, err)
 	require.NotEmpty(tb, found, pattern)
 	files := map[string]string{}

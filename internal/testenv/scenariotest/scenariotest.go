@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/scenario"
 )
 
 // File returns the journal of a scenario file, which must pass. It leaves the

@@ -15,11 +15,11 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
-	"github.com/leadership-journal/journald/alive"
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/health"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 // contender is a process that competes for a lease.

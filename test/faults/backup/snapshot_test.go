@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -42,7 +42,7 @@ func TestRestoreTrustsNoWrongSnapshot(t *testing.T) {
 		if i == 3 {
 			r = foreign
 		}
-		snapshot, content, err := archive.Pack(v, &r)
+		snapshot, content, err := snapshot.Pack(v, &r)
 		require.NoError(t, err)
 		require.NoError(t, a.PutSnapshot(t.Context(), snapshot, content))
 	}

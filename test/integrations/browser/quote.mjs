@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
 // Node would take the page's .js files for CommonJS. The function needs none of their imports.
-const source = readFileSync("../../../server/assets/command.js", "utf8").replaceAll(/^import .*$/gm, "");
+const source = readFileSync("../../../internal/server/assets/command.js", "utf8").replaceAll(/^import .*$/gm, "");
 const { quote } = await import("data:text/javascript," + encodeURIComponent(source));
 
 const words = ["web-1", "", "web $(echo pasted)", "a`echo pasted`", "it's", "http://h/?a=1&b=2", "~", "*"];

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/internal/scenario/incident"
 	"github.com/leadership-journal/journald/journal"
-	"github.com/leadership-journal/journald/scenario/incident"
 )
 
 // asScenario implements `journald replay --as-scenario`, which turns a recorded

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 	"github.com/leadership-journal/journald/internal/node"

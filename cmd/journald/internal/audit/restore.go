@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backup"
 	"github.com/leadership-journal/journald/internal/backup/segment"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"

@@ -9,11 +9,11 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/leadership-journal/journald/archive"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/backup/segment"
 	"github.com/leadership-journal/journald/internal/lib/blob"
 	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/export"
 	"github.com/leadership-journal/journald/replay/seal"
@@ -33,7 +33,7 @@ func (v *verifyCommand) archivedClaims(ctx context.Context) (claims []verify.Cla
 		switch _, err := v.archive.LoadSnapshot(ctx, s); {
 		case err == nil:
 			claims = append(claims, verify.Claim{By: name, Sequence: s.Sequence, View: s.ViewHash})
-		case errors.Is(err, archive.ErrDamaged):
+		case errors.Is(err, snapshot.ErrDamaged):
 			v.violations.add(verify.Violation{Sequence: s.Sequence, Rule: verify.Hash, Detail: name + ": " + err.Error()})
 		case errors.Is(err, blob.ErrCold):
 			fmt.Fprintf(v.Err, "Not checked: %s: %v\n", name, err)

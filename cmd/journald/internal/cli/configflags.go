@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backends"
+	"github.com/leadership-journal/journald/internal/config"
 )
 
 // ConfigFlag is a command-line flag that overrides a key of the configuration.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/leadership-journal/journald/candidate"
 	"github.com/leadership-journal/journald/client"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/lib/shell"
 	"github.com/leadership-journal/journald/internal/node"

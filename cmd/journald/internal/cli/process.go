@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 )
 
 // Process holds the standard streams, environment variables and signals of the

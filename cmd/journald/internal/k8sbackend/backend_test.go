@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/k8sbackend"
+	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/internal/testenv/kubeenv"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
-	"github.com/leadership-journal/journald/scenario"
 )
 
 var kube kubeenv.SharedKubernetes

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/leadership-journal/journald/scenario"
+	"github.com/leadership-journal/journald/internal/scenario"
 )
 
 // injectWriteFaults wraps the transport of a Kubernetes client for fault

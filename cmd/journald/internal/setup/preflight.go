@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/retry"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"

@@ -12,7 +12,7 @@ import (
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/job"
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 )
 

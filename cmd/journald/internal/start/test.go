@@ -16,9 +16,9 @@ import (
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/cmd/journald/internal/k8sbackend"
 	"github.com/leadership-journal/journald/cmd/journald/internal/zkbackend"
-	"github.com/leadership-journal/journald/config"
 	"github.com/leadership-journal/journald/internal/backends"
-	"github.com/leadership-journal/journald/scenario"
+	"github.com/leadership-journal/journald/internal/config"
+	"github.com/leadership-journal/journald/internal/scenario"
 )
 
 // testCommand implements `journald test`, which runs scenarios. A scenario is a

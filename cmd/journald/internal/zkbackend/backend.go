@@ -20,9 +20,9 @@ import (
 
 	"github.com/leadership-journal/journald/adapters/zk"
 	"github.com/leadership-journal/journald/cmd/journald/internal/sessions"
+	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/scenario"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	gozk "github.com/go-zookeeper/zk"
 
-	"github.com/leadership-journal/journald/scenario"
+	"github.com/leadership-journal/journald/internal/scenario"
 )
 
 // injectWriteFault injects faults into a ZooKeeper write. In [scenario.Gate],

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/demo"
-	"github.com/leadership-journal/journald/config"
+	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/node"
 	"github.com/leadership-journal/journald/internal/testenv/child"
 )

@@ -1,0 +1,101 @@
+package server_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/internal/server"
+)
+
+const restLeader = "/v1/groups/flink/components/rest/leader"
+
+// leader reads the next leader.
+func (r *reader) leader() (l api.Leader) {
+	r.tb.Helper()
+	id := ""
+	for {
+		line, err := r.lines.ReadString('\n')
+		require.NoError(r.tb, err)
+		if value, ok := strings.CutPrefix(line, "id: "); ok {
+			id = strings.TrimSpace(value)
+		}
+		if value, ok := strings.CutPrefix(line, "data: "); ok {
+			l = api.Leader{}
+			require.NoError(r.tb, json.Unmarshal([]byte(value), &l))
+			require.Equal(r.tb, id, strconv.FormatUint(l.Sequence, 10))
+			return l
+		}
+	}
+}
+
+func TestWatchLeader(t *testing.T) {
+	t.Parallel()
+	h := start(t, options{})
+	r := h.watchStanding(restLeader, "")
+	require.Equal(t, "vacant", r.leader().State, "unknown component")
+
+	epoch := h.appendAll(grantS1)[0].Sequence
+	granted := r.leader()
+	require.Equal(t, api.Leader{
+		Group: "flink", Component: "rest", State: "granted", Epoch: epoch, Candidate: "jm-1", Session: "S1", Ready: "unknown", Sequence: epoch,
+	}, granted)
+
+	h.appendAll(`{"kind":"grant","group":"flink","component":"other","candidate":"x","session":"S"}`, grantS1, confirmS1)
+	confirmed := r.leader()
+	require.Equal(t, "http://jm-1:8081", confirmed.Leader.Address, "a record without effect sends no event")
+
+	late := h.watchStanding(restLeader, strconv.FormatUint(confirmed.Sequence, 10))
+	require.Equal(t, confirmed, late.leader(), "a new client gets the present leader")
+
+	h.appendAll(joinJM1, `{"kind":"leave","group":"flink","candidate":"jm-1","incarnation":"1"}`)
+	for _, one := range []*reader{r, late} {
+		require.True(t, one.leader().Released, "its holder has left the group")
+	}
+	h.appendAll(revokeS1)
+	require.Equal(t, "vacant", r.leader().State)
+}
+
+// No record follows the expiry of a lease, but the stream reports it.
+func TestWatchLeaderReportsExpiredLease(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		h := startWithShortLease(t)
+		r := h.watchStanding("/v1/groups/g/components/web/leader", "")
+		require.Equal(t, "vacant", r.leader().State)
+		h.appendAll(`{"kind":"join","group":"g","candidate":"a","incarnation":"1","components":["web"]}`)
+		session := r.leader().Session
+		h.appendAll(`{"kind":"confirm","group":"g","component":"web","candidate":"a","session":"` + session + `","address":"http://a","attempt":1}`)
+		require.Equal(t, "confirmed", r.leader().State)
+		require.Equal(t, "lapsed", r.leader().State)
+	})
+}
+
+func TestWatchLeaderWithoutTheJournal(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		h := start(t, options{size: func(context.Context) (server.JournalSize, error) {
+			return server.JournalSize{}, errors.New("no servers")
+		}})
+		h.until("the server is not ready", func() bool { return h.do("GET", "/readyz", "", "").status == http.StatusServiceUnavailable })
+		require.Equal(t, http.StatusServiceUnavailable, h.do("GET", restLeader+"/watch", "", "").status)
+
+		a := h.do("PUT", "/v1/groups/flink/candidates/jm-1/alive?standing=true", "", `{"incarnation":"1"}`)
+		require.Equal(t, http.StatusOK, a.status, "the candidate has a heartbeat")
+		require.NotContains(t, a.body, "standing")
+	})
+}
+
+func TestWatchLeaderOfInvalidComponent(t *testing.T) {
+	t.Parallel()
+	h := start(t, options{})
+	for _, path := range []string{"/v1/groups/g/components/a%20b/leader/watch", "/v1/groups/%00/components/a/leader/watch"} {
+		require.Equal(t, "urn:journald:problem:invalid-name", problemOf(t, h.do("GET", path, "", "")).Type, path)
+	}
+}
