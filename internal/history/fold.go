@@ -80,10 +80,10 @@ func (h *Views) beginGroup(ctx context.Context, group string, earliest uint64, f
 
 // snapshot loads the newest one that fits. Snapshots only save time, so it falls back to an empty view if none can be read.
 func (h *Views) snapshot(ctx context.Context, group string, fits func(snapshot.Snapshot) bool) (v *view.View, err error) {
-	switch store := h.Archive.(type) {
+	switch store := h.Snapshots.(type) {
 	case nil:
 		return view.New(), nil
-	case groupArchive:
+	case groupSnapshots:
 		v, err = store.GroupView(ctx, group, fits)
 	default:
 		v, err = store.View(ctx, fits)

@@ -30,7 +30,7 @@ import (
 // past is a journal in memory with snapshots, and an instance that has started from the last of them.
 type past struct {
 	Log
-	Archive
+	Snapshots
 	records   []journal.Record
 	snapshots []storedSnapshot
 	now       *view.View
@@ -64,7 +64,7 @@ func newPast(t *testing.T, all []journal.Record, every, old int) *past {
 		require.NoError(t, err)
 	}
 	p.views = NewViews(Sources{
-		Log: p, Reader: p, Archive: p, LastOn: p.lastOn, Logger: slog.New(slog.DiscardHandler),
+		Log: p, Reader: p, Snapshots: p, LastOn: p.lastOn, Logger: slog.New(slog.DiscardHandler),
 		Present: func(read func(*view.View)) { read(p.now) },
 	})
 	return p

@@ -26,7 +26,7 @@ import (
 // a snapshot for each day.
 type monthOfTerms struct {
 	Log
-	Archive
+	Snapshots
 	records  []journal.Record
 	replays  atomic.Int32
 	cut      atomic.Uint64
@@ -49,7 +49,7 @@ func (m *monthOfTerms) Each(_ context.Context, q records.Query, yield func(*jour
 	return nil
 }
 
-// View implements [Archive].
+// View implements [Snapshots].
 func (m *monthOfTerms) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error) {
 	n := len(m.records)
 	for n > 0 && !fits(snapshot.Snapshot{Sequence: uint64(n), Time: m.records[n-1].Time}) {
@@ -79,7 +79,7 @@ func (m *monthOfTerms) restart(t *testing.T) *Timelines {
 	}
 	indexes := &Timelines{
 		views: NewViews(Sources{
-			Log: m, Reader: m, Archive: m, Logger: slog.New(slog.DiscardHandler), Present: func(read func(*view.View)) { read(v) },
+			Log: m, Reader: m, Snapshots: m, Logger: slog.New(slog.DiscardHandler), Present: func(read func(*view.View)) { read(v) },
 		}),
 		lastCut:    m.cut.Load,
 		extendLock: make(chan struct{}, 1),

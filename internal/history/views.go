@@ -17,8 +17,8 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Archive has the snapshots of the view; [snapshot.Store] implements it.
-type Archive interface {
+// Snapshots has the snapshots of the view; [snapshot.Store] implements it.
+type Snapshots interface {
 	// List returns all snapshots in the order of their sequences.
 	List(ctx context.Context) ([]snapshot.Snapshot, error)
 
@@ -30,8 +30,8 @@ type Archive interface {
 	Text(ctx context.Context, s snapshot.Snapshot) ([]byte, error)
 }
 
-// groupArchive can read the snapshot of one group, as [snapshot.Store] does.
-type groupArchive interface {
+// groupSnapshots can read the snapshot of one group, as [snapshot.Store] does.
+type groupSnapshots interface {
 	GroupView(ctx context.Context, group string, fits func(snapshot.Snapshot) bool) (*view.View, error)
 }
 
@@ -39,10 +39,10 @@ const maxReplays = 2 // concurrent replays
 
 // Sources are those of [Views].
 type Sources struct {
-	Log     Log
-	Reader  Reader
-	Archive Archive // if nil, replays start at the first record
-	Logger  *slog.Logger
+	Log       Log
+	Reader    Reader
+	Snapshots Snapshots // if nil, replays start at the first record
+	Logger    *slog.Logger
 
 	// Present reads the current view. No record is applied meanwhile.
 	Present func(func(*view.View))

@@ -113,7 +113,7 @@ func testDataDirectory(t *testing.T, f *fixture) {
 	require.Less(t, n.Log.LastCut(), f.Summary.Last)
 	require.GreaterOrEqual(t, n.Projector.InitialSequence(), n.Log.LastCut(), "a start must not depend on the archive")
 
-	v, err := n.Archive.View(t.Context(), func(s snapshot.Snapshot) bool { return s.Sequence <= f.Summary.Last })
+	v, err := n.Snapshots.View(t.Context(), func(s snapshot.Snapshot) bool { return s.Sequence <= f.Summary.Last })
 	require.NoError(t, err)
 	f.replay(t, "http://"+n.Address(), v)
 }

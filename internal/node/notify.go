@@ -16,7 +16,7 @@ func (n *Node) newNotifier(since uint64) *notify.Notifier {
 	return notify.New(notify.Options{
 		Settings:  settings,
 		Log:       n.Log,
-		Archive:   n.Archive,
+		Snapshots: n.Snapshots,
 		Active:    func() bool { return n.Projector.Status().Active },
 		Logger:    n.logger,
 		JetStream: n.Log.JetStream(),

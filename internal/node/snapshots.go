@@ -13,12 +13,12 @@ import (
 // snapshotTimeout is the maximum time for reading a snapshot at the start.
 const snapshotTimeout = 30 * time.Second
 
-// openArchive opens the snapshot store, and returns the state in the newest
+// openSnapshots opens the snapshot store, and returns the state in the newest
 // usable snapshot. The server then has to replay only the records after it.
 //
-// Snapshots merely speed up the start. If none can be read, openArchive returns
+// Snapshots merely speed up the start. If none can be read, openSnapshots returns
 // nil and no error, and the same state is rebuilt from the first record.
-func (n *Node) openArchive(ctx context.Context, replicas int) (restored *view.View, err error) {
+func (n *Node) openSnapshots(ctx context.Context, replicas int) (restored *view.View, err error) {
 	info, err := n.Log.Info(ctx)
 	if err != nil {
 		return nil, unreachable(fmt.Errorf("read the journal: %w", err))
@@ -30,7 +30,7 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (restored *view.Vi
 	if n.segments != nil {
 		older = archived{n.segments, n.Log}
 	}
-	n.Archive, err = snapshot.New(n.Log.JetStream(), snapshot.Options{
+	n.Snapshots, err = snapshot.New(n.Log.JetStream(), snapshot.Options{
 		Older:    older,
 		Identity: n.Log.Identity(),
 		Records:  n.Log,
@@ -46,7 +46,7 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (restored *view.Vi
 	defer cancel()
 
 	anySnapshot := func(snapshot.Snapshot) bool { return true }
-	restored, err = n.Archive.View(ctx, anySnapshot)
+	restored, err = n.Snapshots.View(ctx, anySnapshot)
 	if err != nil {
 		n.logger.ErrorContext(ctx, "no snapshot is readable, reading the whole journal", "error", err)
 		return nil, nil
@@ -61,7 +61,7 @@ func (n *Node) openArchive(ctx context.Context, replicas int) (restored *view.Vi
 // checkpoints. Of the instances that share a journal, the active one does this.
 func (n *Node) newKeeper() (*snapshot.Keeper, error) {
 	return snapshot.NewKeeper(snapshot.KeeperOptions{
-		Store:  n.Archive,
+		Store:  n.Snapshots,
 		Log:    n.Log,
 		Sealer: n.seals.sealer,
 		Logger: n.logger,

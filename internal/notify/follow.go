@@ -16,7 +16,7 @@ var errEnough = errors.New("enough records were read")
 
 // openFeed returns a feed of the wanted notifications after a record.
 func openFeed(ctx context.Context, opts *Options, after uint64, wants func(*notification) bool) (*feed, error) {
-	start, err := opts.Archive.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence <= after })
+	start, err := opts.Snapshots.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence <= after })
 	if errors.Is(err, api.ErrLost) {
 		start, err = view.New(), nil // follow gets past the loss
 	}
@@ -59,7 +59,7 @@ func (f *feed) follow(ctx context.Context, lock sync.Locker, use func([]*notific
 // skipLoss goes on at the next snapshot, since an operator has accepted that the next records are lost.
 // It returns the alerts that were raised or unmuted in between and are still active.
 func (f *feed) skipLoss(ctx context.Context) ([]*notification, error) {
-	snapshots, err := f.opts.Archive.List(ctx)
+	snapshots, err := f.opts.Snapshots.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (f *feed) skipLoss(ctx context.Context) ([]*notification, error) {
 		if next.Sequence <= from {
 			continue
 		}
-		v, err := f.opts.Archive.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence == next.Sequence })
+		v, err := f.opts.Snapshots.View(ctx, func(s snapshot.Snapshot) bool { return s.Sequence == next.Sequence })
 		if err != nil && !errors.Is(err, api.ErrLost) {
 			return nil, err
 		}

@@ -61,11 +61,11 @@ func NewSettings(c *config.Config, address string) *Settings {
 
 // Options configure a [Notifier].
 type Options struct {
-	Settings *Settings
-	Log      history.Log
-	Archive  history.Archive
-	Active   func() bool // reports whether this instance is the active one
-	Logger   *slog.Logger
+	Settings  *Settings
+	Log       history.Log
+	Snapshots history.Snapshots
+	Active    func() bool // reports whether this instance is the active one
+	Logger    *slog.Logger
 
 	// JetStream has the bucket of the positions, with this many copies.
 	JetStream jetstream.JetStream

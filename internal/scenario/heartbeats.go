@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )

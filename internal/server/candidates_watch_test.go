@@ -14,9 +14,9 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/policy"
-	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/view"
 	"github.com/leadership-journal/journald/view/standing"
 )

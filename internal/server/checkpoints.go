@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/replay/seal"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay/seal"
 	"github.com/leadership-journal/journald/view"

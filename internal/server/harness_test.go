@@ -15,19 +15,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/snapshot"
-	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/node"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/service/status"
 	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/snapshot"
+	"github.com/leadership-journal/journald/internal/snapshot/ledger"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -43,7 +43,7 @@ type harness struct {
 	target    *sim.Target
 	release   func() // lets the target accept pushes, which hang at first
 	seals     *ledger.Store
-	archive   *snapshot.Store
+	snapshots *snapshot.Store
 	generated int // number of generated events
 }
 
@@ -174,9 +174,12 @@ func start(tb testing.TB, o options) *harness {
 	settings.Metrics.MaxSeries = 100
 	n, err := node.Open(context.WithoutCancel(tb.Context()), node.Config{
 		Settings: settings, Version: "test", Revision: "none", SealInterval: 24 * time.Hour,
-		Logger:          slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
-		AdjustProjector: func(n *node.Node, c *projector.Config) { h.log, h.archive = n.Log, n.Archive; o.adjustProjector(h, c) },
-		AdjustServer:    func(_ *node.Node, s *server.Options) { o.adjustServer(h, s) },
+		Logger: slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
+		AdjustProjector: func(n *node.Node, c *projector.Config) {
+			h.log, h.snapshots = n.Log, n.Snapshots
+			o.adjustProjector(h, c)
+		},
+		AdjustServer: func(_ *node.Node, s *server.Options) { o.adjustServer(h, s) },
 		Ready: func(n *node.Node) {
 			if o.setUp != nil {
 				o.setUp(n.Server)

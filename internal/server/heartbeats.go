@@ -11,12 +11,12 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/api/shortform"
 	"github.com/leadership-journal/journald/internal/lib/nearest"
 	"github.com/leadership-journal/journald/internal/service"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 )
 
 const maxHeartbeatSize = 4 << 10 // maximum size of the body in bytes

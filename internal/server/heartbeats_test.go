@@ -13,9 +13,9 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/server"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/view/standing"
 )
 

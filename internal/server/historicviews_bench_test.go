@@ -17,11 +17,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/stream"
-	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -36,7 +36,7 @@ import (
 func BenchmarkAnyMoment(b *testing.B) {
 	size := testenv.Number(b, "JOURNALD_RECORDS", 1_000_000)
 	h := prepare(b, os.Getenv("JOURNALD_DIR"), size, func(l *stream.Log) { appendServices(b, l, size) })
-	snapshots, err := h.archive.List(b.Context())
+	snapshots, err := h.snapshots.List(b.Context())
 	require.NoError(b, err)
 	random := rand.New(rand.NewPCG(1, size))
 	for _, ask := range []struct{ what, path string }{

@@ -16,9 +16,9 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/api"
 	"github.com/leadership-journal/journald/internal/sim"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
@@ -67,7 +67,7 @@ func (h *harness) journalOf(n int, snapshots ...uint64) *view.View {
 	v := view.New()
 	for _, at := range snapshots {
 		h.goOn(v, at)
-		_, err := h.archive.Save(h.tb.Context(), v)
+		_, err := h.snapshots.Save(h.tb.Context(), v)
 		require.NoError(h.tb, err)
 	}
 	return v
@@ -275,9 +275,9 @@ func TestVerdictsComeWithTheSnapshot(t *testing.T) {
 		v := h.journalOf(longAgo)
 		v.KeepVerdicts()
 		h.goOn(v, longAgo)
-		_, err := h.archive.Save(t.Context(), v)
+		_, err := h.snapshots.Save(t.Context(), v)
 		require.NoError(t, err)
-		v, err = h.archive.View(t.Context(), func(snapshot.Snapshot) bool { return true })
+		v, err = h.snapshots.View(t.Context(), func(snapshot.Snapshot) bool { return true })
 		require.NoError(t, err)
 		return v
 	}})

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
-	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/internal/server"
+	"github.com/leadership-journal/journald/internal/testenv/virtual"
 )
 
 const restLeader = "/v1/groups/flink/components/rest/leader"

@@ -14,11 +14,11 @@ import (
 
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/view"
 )
 

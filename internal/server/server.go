@@ -30,8 +30,8 @@ type (
 	Log = history.Log
 	// Reader selects records by subject.
 	Reader = history.Reader
-	// Archive has the snapshots of the view; [snapshot.Store] implements it.
-	Archive = history.Archive
+	// Snapshots has the snapshots of the view; [snapshot.Store] implements it.
+	Snapshots = history.Snapshots
 	// HeartbeatStore stores the heartbeats of candidates; [alive.Bucket] implements it.
 	HeartbeatStore = service.HeartbeatStore
 	// JournalSize is the size of the journal, and its limit.
@@ -71,7 +71,7 @@ type Options struct {
 	Reader    Reader
 	Projector *projector.Projector
 	Alive     HeartbeatStore
-	Archive   Archive   // if nil, past states are replayed from record 1
+	Snapshots Snapshots // if nil, past states are replayed from record 1
 	Seals     Seals     // if nil, there are no checkpoints or proofs
 	Key       *seal.Key // signs exports; if nil, they are unsigned
 	Metrics   *Metrics
@@ -230,7 +230,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	}
 	s.streamsCtx, s.endStreams = context.WithCancel(ctx)
 	s.service = service.New(s.streamsCtx, service.Options{
-		Log: opts.Log, SparingLog: opts.SparingLog, Reader: opts.Reader, Projector: opts.Projector, Alive: opts.Alive, Archive: opts.Archive,
+		Log: opts.Log, SparingLog: opts.SparingLog, Reader: opts.Reader, Projector: opts.Projector, Alive: opts.Alive, Snapshots: opts.Snapshots,
 		ReadOnly: opts.ReadOnly,
 		Meter:    opts.Metrics, Logger: opts.Logger,
 		Size: opts.Size, ConfirmedEnd: opts.ConfirmedEnd, Access: opts.Access, HasApprovals: opts.HasApprovals,

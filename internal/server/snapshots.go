@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/snapshot"
 )
 
 // snapshotChunkSize is the number of bytes that the client must accept within
@@ -40,10 +40,10 @@ func (s *Server) getSnapshots(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) snapshots(r *http.Request) ([]snapshot.Snapshot, error) {
-	if s.opts.Archive == nil {
+	if s.opts.Snapshots == nil {
 		return nil, nil
 	}
-	return s.opts.Archive.List(r.Context())
+	return s.opts.Snapshots.List(r.Context())
 }
 
 // getSnapshot serves GET /v1/snapshots/{sequence}. If several snapshots have
@@ -67,7 +67,7 @@ func (s *Server) getSnapshot(w http.ResponseWriter, r *http.Request) error {
 			continue
 		}
 
-		text, err := s.opts.Archive.Text(r.Context(), one)
+		text, err := s.opts.Snapshots.Text(r.Context(), one)
 		switch {
 		case errors.Is(err, snapshot.ErrDamaged):
 			return api.NewError(http.StatusInternalServerError, "damaged-snapshot", err.Error())

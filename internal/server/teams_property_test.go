@@ -20,9 +20,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/internal/server"
 )
 
 // teamStory has the events of a team, with the group left open. Both teams use the

@@ -14,14 +14,14 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/internal/access"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/server"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/projector"
-	"github.com/leadership-journal/journald/internal/server"
 )
 
 const postApplied = "POST /v1/events?wait=applied&timeout=1m"

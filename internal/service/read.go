@@ -40,7 +40,7 @@ func (s *Service) Place(position replay.Position) replay.Position {
 }
 
 func (s *Service) newViews() *history.Views {
-	sources := history.Sources{Log: s.paced, Reader: s.paced, Archive: s.opts.Archive, Logger: s.log, Present: s.opts.Projector.Read}
+	sources := history.Sources{Log: s.paced, Reader: s.paced, Snapshots: s.opts.Snapshots, Logger: s.log, Present: s.opts.Projector.Read}
 	if log, ok := s.opts.Log.(replicatedLog); ok {
 		sources.LastOn = log.LastOn
 	}

@@ -34,7 +34,7 @@ type Options struct {
 	Reader          history.Reader
 	Projector       *projector.Projector
 	Alive           HeartbeatStore
-	Archive         history.Archive
+	Snapshots       history.Snapshots
 	Meter           Meter
 	Logger          *slog.Logger
 

@@ -16,8 +16,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/lib/network"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
 	"github.com/leadership-journal/journald/journal/stream"

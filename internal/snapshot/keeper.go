@@ -82,7 +82,7 @@ type Keeper struct{ opts KeeperOptions }
 func NewKeeper(opts KeeperOptions) (*Keeper, error) {
 	if opts.Store == nil || opts.Log == nil || opts.Active == nil || opts.Newest == nil ||
 		opts.Logger == nil {
-		return nil, errors.New("archive: Store, Log, Active, Newest and Logger are required")
+		return nil, errors.New("snapshot: Store, Log, Active, Newest and Logger are required")
 	}
 	if opts.Every == 0 {
 		opts.Every = defaultEvery

@@ -48,7 +48,7 @@ type oneOlder struct {
 	content  []byte
 }
 
-func (o *oneOlder) LastCut() uint64               { return o.snapshot.Sequence }
+func (o *oneOlder) LastCut() uint64                { return o.snapshot.Sequence }
 func (o *oneOlder) Snapshots() []snapshot.Snapshot { return []snapshot.Snapshot{o.snapshot} }
 func (o *oneOlder) GetSnapshotRange(_ context.Context, _ snapshot.Snapshot, offset, length int64) ([]byte, error) {
 	return o.content[offset:][:length], nil

@@ -86,7 +86,7 @@ func (l *listing) isOf(state *jetstream.StreamState) bool {
 // store.
 func New(js jetstream.JetStream, opts Options) (*Store, error) {
 	if js == nil || opts.Records == nil || opts.Logger == nil || opts.MaxBytes <= 0 {
-		return nil, errors.New("archive: JetStream, Records, Logger and MaxBytes are required")
+		return nil, errors.New("snapshot: JetStream, Records, Logger and MaxBytes are required")
 	}
 	return &Store{js: js, opts: opts, abandonedAfter: abandonedAfter}, nil
 }

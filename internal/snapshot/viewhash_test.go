@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/sim/generate"
+	"github.com/leadership-journal/journald/internal/snapshot"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"

@@ -12,9 +12,9 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
 	"github.com/leadership-journal/journald/internal/testenv/virtual"
+	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/policy"
 )
 

@@ -68,7 +68,7 @@ func (j *Journal) serve(ctx context.Context, v *view.View) error {
 		return err
 	}
 	s, err := server.New(ctx, server.Options{
-		Log: j.spool, Reader: j.spool, Archive: j.spool, Projector: p, Alive: standby{}, Metrics: metrics, Gatherer: registry, Logger: logger,
+		Log: j.spool, Reader: j.spool, Snapshots: j.spool, Projector: p, Alive: standby{}, Metrics: metrics, Gatherer: registry, Logger: logger,
 		Size:       func(context.Context) (server.JournalSize, error) { return server.JournalSize{Last: last}, nil },
 		Durability: func() (bool, string) { return true, errReadOnly.Error() },
 	})

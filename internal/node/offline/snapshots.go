@@ -26,7 +26,7 @@ func (s *spool) addSnapshot(v *view.View) error {
 	return s.write(text.Bytes())
 }
 
-// View implements [server.Archive].
+// View implements [server.Snapshots].
 func (s *spool) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*view.View, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,8 +38,8 @@ func (s *spool) View(_ context.Context, fits func(snapshot.Snapshot) bool) (*vie
 	return view.New(), nil
 }
 
-// List implements [server.Archive]. The snapshots are no part of the export, so none is offered.
+// List implements [server.Snapshots]. The snapshots are no part of the export, so none is offered.
 func (*spool) List(context.Context) ([]snapshot.Snapshot, error) { return nil, nil }
 
-// Text implements [server.Archive].
+// Text implements [server.Snapshots].
 func (*spool) Text(context.Context, snapshot.Snapshot) ([]byte, error) { return nil, os.ErrNotExist }

@@ -19,11 +19,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
+	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/internal/testenv/scenariofiles"
 	"github.com/leadership-journal/journald/internal/testenv/scenariotest"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/replay"
-	"github.com/leadership-journal/journald/internal/scenario"
 	"github.com/leadership-journal/journald/view"
 )
 

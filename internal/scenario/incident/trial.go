@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/internal/scenario"
+	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"
 )
 
