@@ -27,8 +27,8 @@ type Takeover struct {
 	// FinishedBy is the admin who has finished an upgrade, if its rules begin here.
 	FinishedBy string `json:"finishedBy,omitzero"`
 
-	// ForgetAfter switches on [Forget], up to the next takeover.
-	ForgetAfter policy.Duration `json:"forgetAfter,omitzero"`
+	// DelistAfter switches on [Delist], up to the next takeover.
+	DelistAfter policy.Duration `json:"forgetAfter,omitzero"`
 
 	// LastActive is the last time at which an instance is known to have been active. It is
 	// missing if that was a moment ago, or is not known.
@@ -51,9 +51,9 @@ type Location struct {
 	unknownMembers
 }
 
-// Forget removes something that ended long ago from the view: the component of its
+// Delist removes something that ended long ago from the view: the component of its
 // subject, else the named candidates, else the group.
-type Forget struct {
+type Delist struct {
 	Candidates []string `json:"candidates,omitempty"`
 	Decision
 	unknownMembers

@@ -85,7 +85,7 @@ func (p *Projector) tryScan(ctx context.Context) (ok bool) {
 				if g := v.Group(e.Group); g != nil && g.Components[e.Component] != nil {
 					c := g.Components[e.Component]
 					isShown[c] = e.Sequence == c.Shown && e.Epoch == c.Epoch && e.Phase == c.Phase() && e.Leader.Equal(c.Leader())
-				} else if v.ForgetAfter() != 0 {
+				} else if v.DelistAfter() != 0 {
 					p.queueDrop(e.Group, e.Component, v.Sequence())
 				}
 			}

@@ -112,7 +112,7 @@ func (c *Core) reviewWithdrawals(read []journal.Record) {
 // isObsolete reports whether nothing depends on the withdrawal any more. The jobs of a cluster depend on that of its dispatcher.
 func (w *withdrawal) isObsolete() bool {
 	c := w.component
-	if c.IsForgotten() || c.Intent.Sequence != w.sequence {
+	if c.IsDelisted() || c.Intent.Sequence != w.sequence {
 		return true
 	}
 	return c.Term == nil && c.Name != ending.Dispatcher && !ending.HasObjects(w.group.Targets, c)

@@ -254,7 +254,7 @@ func (c *Core) awaitsNewPolicy(group string) bool {
 
 // stepWriter moves a queued writer to its next state.
 func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
-	if c.view.Group(w.object.Group) == nil { // it is forgotten
+	if c.view.Group(w.object.Group) == nil { // it is delisted
 		delete(c.writers, w.object)
 		return
 	}

@@ -32,10 +32,10 @@ func (h *harness) nextInTurn(core *testCore) string {
 	return core.writes[len(core.writes)-1].Object.Component
 }
 
-func (h *harness) forgetAfterAnHour(core *testCore) {
+func (h *harness) delistAfterAnHour(core *testCore) {
 	core.Lead(h.append(journal.Event{
 		ID: "forgets", Source: core.eventSource, Group: "_",
-		Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)},
+		Data: &journal.Takeover{Instance: core.opts.Instance, Rules: view.Rules, DelistAfter: policy.Duration(time.Hour)},
 	}))
 }
 
@@ -230,7 +230,7 @@ func TestWriterEndsWithItsForgottenGroup(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(Settings{Defaults: policy.Default()})
 	core.opts.Leaders = true
-	h.forgetAfterAnHour(core)
+	h.delistAfterAnHour(core)
 	h.report("rest", &journal.Grant{Candidate: "jm-1", Session: "S1"})
 	h.report("rest", &journal.Revoke{Session: "S1", Reason: "finished"})
 	for range 3 {
@@ -283,7 +283,7 @@ func TestWritersOfANewLayoutStartWithTheNextPoll(t *testing.T) {
 func TestWriterRecordsNothingForAForgottenGroup(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(configMap("cm")))
-	h.forgetAfterAnHour(core)
+	h.delistAfterAnHour(core)
 	h.confirm("rest", "S1", "http://a")
 	h.report("rest", &journal.Revoke{Session: "S1", Reason: "finished"})
 	core.Configure(Settings{Defaults: policy.Default()})

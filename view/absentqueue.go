@@ -48,7 +48,7 @@ func (x *termIndex) noteRemovable(name string) {
 // have not joined. It removes the one with the oldest record, but no leader and
 // no excluded candidate. Rule Forget takes its place, so that each removal has a record.
 func (g *Group) evictOldestAbsentCandidate() {
-	if g.forgetAfter != 0 || len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
+	if g.delistAfter != 0 || len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
 		return
 	}
 	if g.index.absent == nil {

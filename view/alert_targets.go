@@ -103,7 +103,7 @@ func (d *decider) driftReason(target string) string {
 func (d *decider) describeLockMismatch() (text string, differs bool) {
 	c, l := d.component, d.component.observedLock()
 	if l == nil {
-		return "", d.awaitsForgottenLock()
+		return "", d.awaitsDroppedLock()
 	}
 	if l.matchesTermHolder(c) {
 		return "", false
@@ -128,9 +128,9 @@ func (d *decider) describeLockMismatch() (text string, differs bool) {
 		holder, l.Observer, leader), true
 }
 
-// awaitsForgottenLock reports whether the alert PublishedDrift may be about a lock that a
-// takeover has forgotten, and that its observer has yet to report again.
-func (d *decider) awaitsForgottenLock() bool {
+// awaitsDroppedLock reports whether the alert PublishedDrift may be about a lock that a
+// takeover has dropped, and that its observer has yet to report again.
+func (d *decider) awaitsDroppedLock() bool {
 	g := d.group
 	return g.has(feature.SignsOfLife) && g.Policy.Election != policy.Managed &&
 		isAlertActive(d.component.Alerts, alertPublishedDrift) && !d.deadlinePassed(d.liveness.Breaks.ResumedAt().Add(driftTimeout))

@@ -34,7 +34,8 @@
 //	targets       push, observe, owner, guarded
 //	observers     observedlock, interruption, mutex, workload, causes
 //	availability  availability, wanted, gap, lapse, silentleader, restore, accounts, hindsight
-//	orders        orders, approvals, schedule, dropped, mute, forget
+//	orders        orders, approvals, schedule, dropped, mute
+//	retention     delist
 //	time          clock, redate, dates, reportedtime
 //	alerts        alerts and alert_*, which read all of the above, while those never read an alert
 //	versions      rules, newerrules, and old*, which only records under older rules need

@@ -213,9 +213,9 @@ func (f *recordApplier) latestOwnStop(ended time.Time) time.Time {
 	return maxTime(ended, f.occurredAt)
 }
 
-// forgetStopAfter drops a stop that is later than the loss of the holder's lock, such as
+// dropStopAfter drops a stop that is later than the loss of the holder's lock, such as
 // that of its leave. After a lapse that leave was no orderly end either.
-func (c *Component) forgetStopAfter(lost time.Time, hasLapsed bool) {
+func (c *Component) dropStopAfter(lost time.Time, hasLapsed bool) {
 	if stopped := c.Term.StoppedAt(); !stopped.After(lost) || !stopped.Equal(c.LeaderlessSince) {
 		return
 	}
@@ -417,7 +417,7 @@ func (g *Group) isRetired(c *Component) bool {
 
 func (f *recordApplier) endElection() {
 	c := f.component
-	c.forgetLockUse()
+	c.dropLockUse()
 	c.dropInferredEnd()
 	if !f.group.has(feature.ElectionEnd) || c.HasEnded() {
 		return

@@ -23,7 +23,7 @@ func (f *recordApplier) applyGrant(d *journal.Grant) judgement {
 		return f.refuseExternalGrant(d)
 	}
 
-	if f.mayBeOfForgottenSession(d) {
+	if f.mayBeOfDelistedSession(d) {
 		return f.result(Stale, "it is so old that its session may be forgotten; check the sender's clock")
 	}
 

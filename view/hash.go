@@ -35,7 +35,7 @@ type hashCache struct {
 // clear Component.isCachedHashValid as well.
 type groupHashCache struct {
 	valid           bool
-	hasForgotten    bool // one of the components is
+	hasDelisted     bool // one of the components is
 	sum             [sha256.Size]byte
 	components      []*Component        // sorted by name
 	componentHashes [][sha256.Size]byte // in the order of components
@@ -78,7 +78,7 @@ func (v *View) HashAmong(before, after []byte) string {
 		h.hasher = sha256.New()
 	}
 
-	// Forgetting a group empties the cached list of them, so that is
+	// Delisting a group empties the cached list of them, so that is
 	// current if its length matches.
 	if len(h.groups) != len(v.groups) {
 		h.groups = h.groups[:0]
@@ -97,7 +97,7 @@ func (v *View) HashAmong(before, after []byte) string {
 		ProjectorEpoch: v.projectorEpoch,
 		Instance:       v.actingInstance,
 		RulesVersion:   v.rulesVersion,
-		ForgetAfter:    policy.Duration(v.forgetAfter),
+		DelistAfter:    policy.Duration(v.delistAfter),
 		Owner:          v.owner,
 	})
 	h.hasher.Write(before)
@@ -176,7 +176,7 @@ func (g *Group) updateCachedHash(sum hash.Hash) {
 
 // addComponents adds a group's new components to its cache of component hashes.
 func (d *groupHashCache) addComponents(g *Group) {
-	d.removeForgotten()
+	d.removeDelisted()
 	if len(d.components) == len(g.Components) {
 		return
 	}
@@ -192,19 +192,19 @@ func (d *groupHashCache) addComponents(g *Group) {
 	d.insertComponents(fresh)
 }
 
-func (d *groupHashCache) forget(c *Component) { d.hasForgotten = d.hasForgotten || c.inGroupHashCache }
+func (d *groupHashCache) delist(c *Component) { d.hasDelisted = d.hasDelisted || c.inGroupHashCache }
 
-func (d *groupHashCache) removeForgotten() {
-	if !d.hasForgotten {
+func (d *groupHashCache) removeDelisted() {
+	if !d.hasDelisted {
 		return
 	}
 	hashes := d.componentHashes[:0]
 	for i, c := range d.components {
-		if !c.IsForgotten() {
+		if !c.IsDelisted() {
 			hashes = append(hashes, d.componentHashes[i])
 		}
 	}
-	d.components, d.componentHashes, d.hasForgotten = slices.DeleteFunc(d.components, (*Component).IsForgotten), hashes, false
+	d.components, d.componentHashes, d.hasDelisted = slices.DeleteFunc(d.components, (*Component).IsDelisted), hashes, false
 }
 
 // insertComponents merges new components, sorted by name, into the sorted list

@@ -66,7 +66,7 @@ func (f *recordApplier) noteMutexEnd(d *journal.Revoke) {
 	c, u := f.component, f.component.handoverState().LockUse
 	if u != nil && u.Epoch == c.Epoch && d.Lease != nil && d.Lease.Renewed.Sub(c.Term.Since) < longestMutex &&
 		!f.group.wasBlindSince(c, c.Term.Since) {
-		c.forgetLockUse() // only the lease of a dead holder has lasted that long
+		c.dropLockUse() // only the lease of a dead holder has lasted that long
 	}
 	if !c.isMutex() {
 		return
@@ -78,7 +78,7 @@ func (f *recordApplier) noteMutexEnd(d *journal.Revoke) {
 	}
 }
 
-func (c *Component) forgetLockUse() {
+func (c *Component) dropLockUse() {
 	if c.handoverState().LockUse != nil {
 		c.Handover.LockUse = &lockUse{}
 	}

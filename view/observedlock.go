@@ -74,10 +74,10 @@ func (f *recordApplier) observeLock(d *journal.Watch) judgement {
 	return f.appliedResult()
 }
 
-// forgetObservedLocks drops all observed locks when another instance of
+// dropObservedLocks drops all observed locks when another instance of
 // journald takes over. That instance may not run the same observers. If it
 // does, they report the locks again.
-func (v *View) forgetObservedLocks() {
+func (v *View) dropObservedLocks() {
 	for _, g := range v.groups {
 		changed := false
 		for _, c := range g.Components {

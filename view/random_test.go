@@ -29,7 +29,7 @@ type generator struct {
 	epochs      []uint64 // of takeovers
 	runs        uint64   // last health run
 	revisions   uint64   // last revision of a target
-	forgetAfter policy.Duration
+	delistAfter policy.Duration
 	live        view.Liveness
 	fixed       bool // no changes of rules, policy and targets, and no gaps
 	redelivered bool // repeat some records
@@ -180,7 +180,7 @@ func (g *generator) newTakeover() *journal.Takeover {
 	} else if g.rules == 0 || g.chance("other rules", 20) {
 		g.rules = view.Rules - g.below("rules", view.Rules)
 	}
-	return &journal.Takeover{Instance: "p", Rules: g.rules, ForgetAfter: g.forgetAfter}
+	return &journal.Takeover{Instance: "p", Rules: g.rules, DelistAfter: g.delistAfter}
 }
 
 func (g *generator) group() string {

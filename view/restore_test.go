@@ -122,7 +122,7 @@ func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
 func TestAVacancyFromABackupIsForgotten(t *testing.T) {
 	v := view.New()
 	for _, data := range []journal.Data{
-		&journal.Takeover{Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)},
+		&journal.Takeover{Rules: view.Rules, DelistAfter: policy.Duration(time.Hour)},
 		&journal.Grant{Candidate: "a", Session: "S"},
 		&journal.Revoke{Session: "S", Reason: "shutdown"},
 		&journal.Watch{Target: view.RestoreObserver, Gap: true, Since: epoch, Reason: view.RestoreReason},
@@ -132,5 +132,5 @@ func TestAVacancyFromABackupIsForgotten(t *testing.T) {
 	require.True(t, v.Component("g", "c").IsFromBackup())
 	decided := v.Decide(epoch.Add(time.Hour), view.Liveness{}, neverBusy)
 	require.Len(t, decided, 1)
-	require.IsType(t, &journal.Forget{}, decided[0].Events("projector/p", 1, epoch)[0].Data)
+	require.IsType(t, &journal.Delist{}, decided[0].Events("projector/p", 1, epoch)[0].Data)
 }

@@ -27,7 +27,7 @@ var (
 		{place: 13, apply: (*decider).endTermOfStoppedSystem, since: feature.GuardedSystems},
 		{place: 16, apply: replacing((*decider).endUnusedElection, (*decider).endUnwantedElection), since: feature.ElectionEnd},
 		{place: 18, apply: (*decider).decideSchedule, since: feature.Schedules},
-		{place: 20, apply: (*decider).forgetComponent, since: feature.Forgetting},
+		{place: 20, apply: (*decider).delistComponent, since: feature.Delisting},
 		{place: 21, apply: (*decider).endOvertakenTerm, since: feature.TermOrder},
 		{place: 22, apply: (*decider).relayYield, since: feature.TermOrder},
 	}
@@ -36,7 +36,7 @@ var (
 		{place: 1, apply: (*decider).expireOrders},
 		{place: 2, apply: (*decider).reportSilentCandidates},
 		{place: 5, apply: (*decider).awaitHoldDowns},
-		{place: 7, apply: (*decider).forgetCandidatesOrGroup},
+		{place: 7, apply: (*decider).delistCandidatesOrGroup},
 	}
 )
 
@@ -53,7 +53,7 @@ func replacing(today, old func(*decider)) func(*decider) {
 
 // applyRules calls the rules one by one until one of them makes a decision.
 func (d *decider) applyRules(rules []rule) {
-	for i := 0; i < len(rules) && d.decidedEvents == nil && !d.component.IsForgotten(); i++ {
+	for i := 0; i < len(rules) && d.decidedEvents == nil && !d.component.IsDelisted(); i++ {
 		d.applyRule(&rules[i])
 	}
 }

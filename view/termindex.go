@@ -141,8 +141,8 @@ func (x *termIndex) addTermOverlap(candidate string, c *Component) {
 	x.overlapsByCandidate[candidate][c] = true
 }
 
-// forget removes a component without a term.
-func (x *termIndex) forget(c *Component) {
+// delist removes a component without a term.
+func (x *termIndex) delist(c *Component) {
 	c.dropStopping()
 	x.updateStoppingLeaders(c)
 	for i := range c.Sessions {

@@ -499,7 +499,7 @@ func (f *recordApplier) applyRevoke(d *journal.Revoke) judgement {
 	}
 	if f.group.has(feature.Downtime) {
 		if f.role == journal.RoleObserver {
-			c.forgetStopAfter(f.latestOwnStop(ended), d.Lease != nil)
+			c.dropStopAfter(f.latestOwnStop(ended), d.Lease != nil)
 		}
 		if d.Reason == reasonExpired && d.Lease == nil && c.IsSilent() && f.group.has(feature.Availability) {
 			ended = c.OpenInterruption().Since // as in replaceSilentLeader

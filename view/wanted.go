@@ -262,8 +262,8 @@ func (d *decider) endUnusedElection() {
 	switch demand := g.recordedDemand(c); {
 	case demand == idle && !c.IsJob() && c.Term == nil && d.deadlinePassed(c.need().ChangedAt.Add(time.Duration(g.Policy.LeaderlessAfter))):
 		end.Reason = g.WhyUnwanted(c)
-	case demand == optional && g.forgetAfter != 0 && d.isUnused(c.handoverState().Used) && !d.worksWithoutAgent():
-		end.Reason = "it is optional, and has not been used for " + g.forgetAfter.String()
+	case demand == optional && g.delistAfter != 0 && d.isUnused(c.handoverState().Used) && !d.worksWithoutAgent():
+		end.Reason = "it is optional, and has not been used for " + g.delistAfter.String()
 	default:
 		return
 	}

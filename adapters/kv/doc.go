@@ -5,7 +5,7 @@
 // names escaped as in subjects but with = for %. A write is conditional on the
 // key's revision, and refused if the key has a higher sequence. A withdrawn
 // leader is null, so that the sequence stays as the fence. Only the key of a
-// forgotten component is deleted.
+// delisted component is deleted.
 //
 // The server syncs its disk once for each message, or once for an atomic batch.
 // So a single write is sent at once, and the writes that arrive until it is

@@ -38,9 +38,9 @@ type Retention struct {
 	// Keep is the age up to which records stay in the live journal, at least 10m, or 0 for no retention.
 	Keep policy.Duration `json:"keep"`
 
-	// ForgetAfter is the time after which retention drops ended candidates, components and groups from the view,
+	// DelistAfter is the time after which retention drops ended candidates, components and groups from the view,
 	// at least 1h, or 0 for never.
-	ForgetAfter policy.Duration `json:"forgetAfter"`
+	DelistAfter policy.Duration `json:"forgetAfter"`
 }
 
 // IsOn reports whether retention is switched on.
@@ -51,7 +51,7 @@ func (c *checker) archive() {
 	interval := time.Duration(a.Interval)
 	c.require("archive.interval", 100*time.Millisecond <= interval && interval <= 30*time.Second, "is not between 100ms and 30s")
 	c.require("retention.keep", !r.IsOn() || time.Duration(r.Keep) >= 10*time.Minute, "is shorter than 10m; 0s means no retention")
-	c.require("retention.forgetAfter", r.ForgetAfter == 0 || time.Duration(r.ForgetAfter) >= time.Hour, "is shorter than 1h; 0s means never")
+	c.require("retention.forgetAfter", r.DelistAfter == 0 || time.Duration(r.DelistAfter) >= time.Hour, "is shorter than 1h; 0s means never")
 	c.require("retention.keep", !r.IsOn() || a.IsOn(), "needs archive.location, where the older records go")
 
 	if rest, isS3 := strings.CutPrefix(a.Location, "s3://"); isS3 {

@@ -15,6 +15,6 @@ type Cleanup struct {
 func (c *checker) cleanup() {
 	after, r := c.e.Cleanup.After, &c.e.Retention
 	c.require("cleanup.after", after == 0 || time.Duration(after) >= time.Minute, "is shorter than 1m; 0s keeps the objects")
-	c.require("cleanup.after", !r.IsOn() || time.Duration(r.ForgetAfter) < time.Hour || after <= r.ForgetAfter/2,
+	c.require("cleanup.after", !r.IsOn() || time.Duration(r.DelistAfter) < time.Hour || after <= r.DelistAfter/2,
 		"is more than half of retention.forgetAfter, after which journald no longer knows the objects")
 }

@@ -236,7 +236,7 @@ func Default() Config {
 		},
 		Observe:   Observe{Patroni: ObservePatroni{Store: "etcd", Namespace: "/service"}},
 		Archive:   Archive{Interval: policy.Duration(10 * time.Second)},
-		Retention: Retention{ForgetAfter: policy.Duration(7 * 24 * time.Hour)},
+		Retention: Retention{DelistAfter: policy.Duration(7 * 24 * time.Hour)},
 		Cleanup:   Cleanup{After: policy.Duration(10 * time.Minute)},
 		Metrics:   Metrics{MaxSeries: 1000},
 		Defaults:  Defaults{Policy: policy.Default()},

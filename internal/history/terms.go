@@ -99,7 +99,7 @@ func (h *Views) collect(ctx context.Context, t *Terms, epoch uint64) error {
 	err = f.each(ctx, end, func(r *journal.Record) error {
 		f.view.Apply(r)
 		c := f.view.Component(t.Group, t.Component)
-		if c != followed { // what was forgotten is not listed
+		if c != followed { // what was delisted is not listed
 			followed, t.List, t.HasOlder = c, nil, false
 		}
 		if c == nil || len(c.Sessions) == 0 || c.Sessions[len(c.Sessions)-1].ID == newestSession {

@@ -202,13 +202,13 @@ func (m *Metrics) Applied(r *journal.Record, result view.Result) {
 	}
 	m.observePublishLag(r, result)
 	m.follow(r, result)
-	if result.Component.IsForgotten() {
-		m.forget(componentKey{result.Group.Name, result.Component.Name})
+	if result.Component.IsDelisted() {
+		m.delist(componentKey{result.Group.Name, result.Component.Name})
 	}
 }
 
-// forget removes the series of a component, which makes room for another. The caller must hold m.mu.
-func (m *Metrics) forget(key componentKey) {
+// delist removes the series of a component, which makes room for another. The caller must hold m.mu.
+func (m *Metrics) delist(key componentKey) {
 	delete(m.components, key)
 	for _, reason := range append(endLabels(), otherLabel) {
 		m.endedTerms.DeleteLabelValues(key.group, key.component, reason)

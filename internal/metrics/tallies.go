@@ -43,7 +43,7 @@ func (t *Tallies) recordApplied(r *journal.Record, result view.Result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
-	if result.Group.IsForgotten() {
+	if result.Group.IsDelisted() {
 		delete(t.groups, result.Group.Name)
 	}
 	if _, ok := r.Event.Data.(*journal.Policy); ok {
@@ -80,7 +80,7 @@ func (t *Tallies) addGroup(g *view.Group) {
 // group.
 func (t *Tallies) update(g *view.Group, c *view.Component) {
 	for name, tally := range t.groups[g.Name] {
-		if c.IsForgotten() {
+		if c.IsDelisted() {
 			tally.remove(c.Name)
 		} else if target := c.Targets[name]; target != nil {
 			tally.update(c, target)

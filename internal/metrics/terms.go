@@ -57,7 +57,7 @@ func (m *Metrics) followStep(step *tracker.Step) {
 			}
 		}
 	}
-	if g.IsForgotten() {
+	if g.IsDelisted() {
 		delete(m.groups, g.Name)
 	}
 }

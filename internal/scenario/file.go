@@ -44,7 +44,7 @@ type Scenario struct {
 	Targets map[string]targetSpec       `json:"targets"`
 	Steps   []map[string]jsontext.Value `json:"steps"`
 
-	ForgetAfter policy.Duration `json:"forgetAfter"` // switches rule Forget on
+	DelistAfter policy.Duration `json:"forgetAfter"` // switches rule Delist on
 	Lapses      bool            `json:"lapses"`      // switches rule Lapse on
 
 	// Parse derives the remaining fields.

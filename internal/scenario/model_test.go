@@ -69,7 +69,7 @@ func TestRandomForgettingFollowsTheRules(t *testing.T) {
 			g.line("advance: 90s")
 		}
 		for _, r := range g.w.log.Records {
-			if _, ok := r.Event.Data.(*journal.Forget); ok {
+			if _, ok := r.Event.Data.(*journal.Delist); ok {
 				forgotten[r.Event.Component != ""]++
 			}
 		}
@@ -175,7 +175,7 @@ func (c *comparison) rest() error {
 		}
 		var within time.Duration
 		if strings.HasPrefix(what, "forget ") {
-			within = time.Duration(c.world.scenario.ForgetAfter) / 7
+			within = time.Duration(c.world.scenario.DelistAfter) / 7
 		}
 		if c.world.activeInstance() != nil && c.world.now.Sub(since) > within {
 			c.differs("%s: journald decides nothing, the rules ask for %q since %s",
@@ -221,7 +221,7 @@ func decisionOf(r *journal.Record) string {
 		what = "alert " + d.Name
 	case *journal.Clear:
 		what = "clear " + d.Name
-	case *journal.Forget:
+	case *journal.Delist:
 		what = strings.Join(append([]string{"forget"}, d.Candidates...), " ")
 	case *journal.Stale:
 		what = "stale " + d.Candidate

@@ -215,7 +215,7 @@ func (w *world) startInstance() error {
 // takeOver lets an instance take over.
 func (w *world) takeOver(i *instance) error {
 	w.takeovers++
-	i.ForgetAfter = w.scenario.ForgetAfter
+	i.DelistAfter = w.scenario.DelistAfter
 	if err := i.TakeOver(fmt.Sprintf("takeover-%d", w.takeovers), w.now); err != nil {
 		return err
 	}

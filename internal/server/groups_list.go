@@ -384,7 +384,7 @@ type componentNames struct {
 }
 
 // components returns the sorted names of a group's components. The caller must
-// not modify them. Unless a component was forgotten, the cached
+// not modify them. Unless a component was delisted, the cached
 // list is valid exactly if it has the right length.
 func (s *componentNameCache) components(g *view.Group) []string {
 	if len(g.Components) <= maxPageRows {

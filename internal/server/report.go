@@ -83,7 +83,7 @@ func (s *Server) report(ctx context.Context, query url.Values) (*api.Report, err
 		if q.group != "" {
 			_, unknown = q.part.Find(v, q.group, q.component)
 		}
-		if forgets = v.ForgetAfter() != 0; v.Time().After(now) {
+		if forgets = v.DelistAfter() != 0; v.Time().After(now) {
 			now = v.Time()
 		}
 	})

@@ -61,7 +61,7 @@ func (l *groupLimiter) admit(sender string, events []journal.Event, now time.Tim
 
 	if now.Sub(l.windowStart) >= time.Minute {
 		l.windowStart, l.created = now, map[string]int{}
-		clear(l.knownGroups) // the view has them by now, or has forgotten them
+		clear(l.knownGroups) // the view has them by now, or has delisted them
 	}
 	if l.created[sender]+len(newNames) > maxNewGroupsPerMinute {
 		problem := api.NewError(http.StatusTooManyRequests, "too-many-groups",

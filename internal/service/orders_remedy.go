@@ -29,7 +29,7 @@ func (s *Service) refuseMistakesAndAdvise(e *journal.Event, preview *api.DryRun)
 	s.opts.Projector.Read(func(v *view.View) {
 		g := v.Group(e.Group)
 		if g == nil || (e.Component != "" && g.Components[e.Component] == nil) {
-			return // it was forgotten since the dry run
+			return // it was delisted since the dry run
 		}
 		if refuseIfNobodyObeys(g, e, preview) {
 			return

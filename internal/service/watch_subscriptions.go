@@ -129,7 +129,7 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 		gs.notify(d.Candidate)
 	case *journal.Health:
 		gs.notify(d.Candidate)
-	case *journal.Forget:
+	case *journal.Delist:
 		for _, name := range d.Candidates {
 			gs.notify(name)
 		}

@@ -24,7 +24,7 @@ func Takeover(instance, id string, at time.Time) journal.Event {
 type Instance struct {
 	*projector.Core
 	Name          string
-	ForgetAfter   policy.Duration // for its takeovers
+	DelistAfter   policy.Duration // for its takeovers
 	Wake, Timeout time.Time       // of the last [projector.Work]
 	DelaysAppends bool            // they stay on their way until it is unset
 
@@ -42,7 +42,7 @@ func NewInstance(log *Log, opts projector.Options) *Instance {
 // TakeOver stores a takeover. The core acts once it has applied that record.
 func (i *Instance) TakeOver(id string, at time.Time) error {
 	e := Takeover(i.Name, id, at)
-	e.Data.(*journal.Takeover).ForgetAfter = i.ForgetAfter
+	e.Data.(*journal.Takeover).DelistAfter = i.DelistAfter
 	ack, err := i.log.Add(e)
 	if err == nil {
 		i.Lead(ack.Sequence)

@@ -150,7 +150,7 @@ func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 
 // updateWork ends or begins the time in which leaders work.
 func (t *Track) updateWork(s *Step, c *view.Component, endedGap *Period) {
-	switch isLed := c.Term != nil && t.gap == nil && !c.IsForgotten() && s.holderWorks(c); {
+	switch isLed := c.Term != nil && t.gap == nil && !c.IsDelisted() && s.holderWorks(c); {
 	case isLed && t.ledSince == 0:
 		t.ledSince = Nanos(c.LeaderlessUntil(s.Now))
 		if endedGap != nil && feature.FactualAlerts.In(s.Rules) {

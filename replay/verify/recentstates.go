@@ -128,7 +128,7 @@ func (rs *recentStates) keepChanged(g *view.Group, r *journal.Record) {
 		rs.staged[i], rs.states[rs.nextWriteIndex] = rs.states[rs.nextWriteIndex], s
 		rs.nextWriteIndex = (rs.nextWriteIndex + 1) % maxRecentStates
 		if rs.nextWriteIndex == 0 {
-			clear(rs.newestLists) // or it would keep forgotten components for ever
+			clear(rs.newestLists) // or it would keep delisted components for ever
 		}
 	}
 	rs.stagedCount = 0

@@ -16,7 +16,7 @@ func alertReaders() map[string][]string {
 		"batches.go": {"componentRules"},
 		"view.go":    {".isUnfitMember"}, // it queues the group's warnings
 		"dates.go":   {".Alerts"},        // it moves all times at a step of the clock
-		"forget.go":  {".Alerts"},        // nothing with an open alert is deleted
+		"delist.go":  {".Alerts"},        // nothing with an open alert is deleted
 		"state.go":   {".Alerts"},
 	}
 }

@@ -76,9 +76,9 @@ func (x *Index) Prepend(older *Index) {
 	older.catchUpWithClock(x.clockSteps)
 	for k, l := range older.lanes {
 		if x.lanes[k] == nil {
-			x.lane(k.group, k.component).forgotten = l.forgotten
-		} else if l.forgotten != 0 {
-			x.entryCount -= forgottenLaneEntries // it has come back
+			x.lane(k.group, k.component).delisted = l.delisted
+		} else if l.delisted != 0 {
+			x.entryCount -= delistedLaneEntries // it has come back
 		}
 		x.lane(k.group, k.component).prepend(l, x.start.sequence)
 	}
@@ -158,9 +158,9 @@ func (x *Index) trim() {
 		// records at a time.
 		x.start.sequence += (x.end.sequence-x.start.sequence)/4 + 1
 		for key, l := range x.lanes {
-			if x.trimLane(l); l.forgotten != 0 && l.forgotten <= x.start.sequence {
+			if x.trimLane(l); l.delisted != 0 && l.delisted <= x.start.sequence {
 				delete(x.lanes, key)
-				x.entryCount -= forgottenLaneEntries
+				x.entryCount -= delistedLaneEntries
 			}
 		}
 	}

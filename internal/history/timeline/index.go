@@ -69,9 +69,9 @@ type lane struct {
 	marks      []eventMark
 	track      tracker.Track
 
-	// forgotten is the record with which the view has dropped the lane's subject, or 0. The lane
+	// delisted is the record with which the view has dropped the lane's subject, or 0. The lane
 	// then counts for the limit, and goes with that record.
-	forgotten uint64
+	delisted uint64
 
 	// earlier has the corrections of terms from before the index.
 	earlier []tracker.Correction
@@ -197,7 +197,7 @@ func (x *Index) Add(r *journal.Record, result view.Result) {
 	if result.Verdict == view.Applied {
 		x.addEvent(g, &r.Event)
 	}
-	x.noteForgotten(r, result)
+	x.noteDelisted(r, result)
 	x.trim()
 }
 

@@ -24,7 +24,7 @@ func (m *Model) Due() (all []string) {
 			all = append(all, name+": "+d)
 		}
 	}
-	return slices.Concat(all, m.groupDecisions(), m.forgetDecisions())
+	return slices.Concat(all, m.groupDecisions(), m.delistDecisions())
 }
 
 // groupDecisions returns the decisions about expired orders and silent

@@ -36,7 +36,7 @@ type Model struct {
 	Revision func(Process) uint64
 
 	policy              policy.Policy
-	forgetAfter         policy.Duration
+	delistAfter         policy.Duration
 	now                 time.Time
 	sequence            uint64
 	takeoverAt          time.Time // when the acting instance began to watch heartbeats
@@ -238,9 +238,9 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	switch d := e.Data.(type) {
 	case *journal.Takeover:
 		m.takeOver()
-		m.forgetAfter = d.ForgetAfter
-	case *journal.Forget:
-		m.forget(c, d)
+		m.delistAfter = d.DelistAfter
+	case *journal.Delist:
+		m.delist(c, d)
 	case *journal.Policy:
 		m.policy = d.Policy
 	case *journal.Grant:

@@ -48,8 +48,8 @@ func runInstance(file string) error {
 	if err != nil {
 		return err
 	}
-	if time.Duration(settings.Retention.ForgetAfter) == time.Hour { // the shortest time stands for a second
-		settings.Retention.ForgetAfter /= 3600
+	if time.Duration(settings.Retention.DelistAfter) == time.Hour { // the shortest time stands for a second
+		settings.Retention.DelistAfter /= 3600
 	}
 	dir := filepath.Dir(file)
 	c := node.Config{

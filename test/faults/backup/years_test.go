@@ -40,7 +40,7 @@ func BenchmarkYears(b *testing.B) {
 	dir := b.TempDir()
 	settings := node.Local("a", filepath.Join(dir, "data"), 2<<30)
 	settings.Archive = config.Archive{Location: filepath.Join(dir, "archive"), Interval: policy.Duration(500 * time.Millisecond)}
-	settings.Retention = config.Retention{Keep: policy.Duration(time.Nanosecond), ForgetAfter: policy.Duration(time.Second)}
+	settings.Retention = config.Retention{Keep: policy.Duration(time.Nanosecond), DelistAfter: policy.Duration(time.Second)}
 	var monthAgo atomic.Int64
 	start := func() (*node.Node, time.Duration) {
 		began := time.Now()

@@ -1,4 +1,4 @@
-name: a-forgotten-job-leaves-its-fence  # rule Forget
+name: a-forgotten-job-leaves-its-fence  # rule Delist
 about: A finished job was the last to write an object that it shares with another component. That one's entry is still repaired.
 forgetAfter: 7m
 steps:

@@ -1,4 +1,4 @@
-name: a-killed-standby-is-forgotten  # rule Forget
+name: a-killed-standby-is-forgotten  # rule Delist
 about: A killed candidate never leaves. One that sends heartbeats stays, and so does an excluded one.
 forgetAfter: 7m
 policy: {election: managed}

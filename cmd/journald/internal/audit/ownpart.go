@@ -62,7 +62,7 @@ func (p *ownPart) endIfGroupIsListed(ctx context.Context) uint64 {
 		return 0
 	}
 	err := p.source.Get(ctx, "/v1/groups?limit=1&group="+url.QueryEscape(p.group), &groups)
-	if p.unknown = unknownName(err); p.unknown != nil { // a forgotten group has records all the same
+	if p.unknown = unknownName(err); p.unknown != nil { // a delisted group has records all the same
 		err = p.source.Get(ctx, "/v1/groups?limit=1&candidates=none", &groups)
 	}
 	if err != nil {
@@ -235,7 +235,7 @@ func (p *replayCommand) askServer(ctx context.Context, o *replay.Options, isComp
 	return summary, progress.Finish(ctx, asInExport(err), p.resumeCommand(*o, progress.Done))
 }
 
-// isMisspelled reports whether an error is about a name that is not just forgotten, but has no record at all.
+// isMisspelled reports whether an error is about a name that is not just delisted, but has no record at all.
 func (p *replayCommand) isMisspelled(ctx context.Context, err error) bool {
 	var page api.Records
 	if name := unknownName(err); name != nil {

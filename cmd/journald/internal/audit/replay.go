@@ -134,7 +134,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 	case out.entries > out.withoutGroup:
 	case timeline == nil && len(summary.Components) == 0:
 		nameErr = p.notYetKnownError(ctx, o.To)
-	case timeline != nil && !timeline.HasForgotten():
+	case timeline != nil && !timeline.HasDelisted():
 		nameErr = p.unknownNameError(timeline.View())
 	}
 	if err := out.endWith(summary, nameErr); err != nil {

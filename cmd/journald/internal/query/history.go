@@ -42,7 +42,7 @@ func newHistory(r *cli.Remote) *cobra.Command {
 			}
 			return g.run(c.Context(), "terms", name)
 		}
-		return from.Answer(c.Context(), &g.At, func() error { return evenIfForgotten(c.Context(), r, args[0], &g.At.WhenFlag, run) })
+		return from.Answer(c.Context(), &g.At, func() error { return evenIfDelisted(c.Context(), r, args[0], &g.At.WhenFlag, run) })
 	}
 
 	c.Flags().SetNormalizeFunc(cli.SinceAndUntil)

@@ -69,7 +69,7 @@ func (w *whyCommand) run(ctx context.Context, name string) error {
 		return err
 	}
 	if errors.Is(err, why.ErrUnknown) {
-		err = w.Answer(ctx, &cli.AsOfFlag{WhenFlag: w.at}, func() error { return evenIfForgotten(ctx, w.Remote, name, &w.at, explain) })
+		err = w.Answer(ctx, &cli.AsOfFlag{WhenFlag: w.at}, func() error { return evenIfDelisted(ctx, w.Remote, name, &w.at, explain) })
 	}
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (w *whyCommand) explain(ctx context.Context, name string) (*why.Answer, err
 }
 
 // fromOnePass explains the end of a file by the records of one group, which takes a sixth of the time.
-// For any other question, and for a name that is short or forgotten, its error wraps [why.ErrUnknown].
+// For any other question, and for a name that is short or delisted, its error wraps [why.ErrUnknown].
 func (w *whyCommand) fromOnePass(ctx context.Context, name string) (*why.Answer, error) {
 	group, component, _ := strings.Cut(name, "/")
 	if info, err := os.Stat(w.File); err != nil || !info.Mode().IsRegular() || component == "" || w.at.Text+w.candidate != "" {

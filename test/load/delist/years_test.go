@@ -1,7 +1,7 @@
 //go:build servers
 
-// Package forget_test shows that journald stays the same size while components come and go (rule Forget).
-package forget_test
+// Package delist_test shows that journald stays the same size while components come and go (rule Delist).
+package delist_test
 
 import (
 	"bytes"
@@ -129,7 +129,7 @@ func TestYears(t *testing.T) {
 	p, err := projector.New(projector.Config{
 		Instance: "a", Log: log, Lease: log, Logger: logger, Meter: meter, Settings: projector.Settings{Defaults: defaults},
 		Leaders: bucket.Target, ScanLeaders: bucket.Scan, DropLeader: bucket.Drop,
-		ForgetAfter: func() time.Duration { return 7 * day },
+		DelistAfter: func() time.Duration { return 7 * day },
 		Connect:     func(string, journal.Target) (projector.Target, error) { return nil, errors.ErrUnsupported },
 	})
 	require.NoError(t, err)

@@ -7,12 +7,12 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// noteUse starts the times of rule Forget after an applied event.
+// noteUse starts the times of rule Delist after an applied event.
 func (m *Model) noteUse(e *journal.Event) {
 	var k *candidate
 	components := []string{e.Component}
 	switch d := e.Data.(type) {
-	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Forget:
+	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Delist:
 		return
 	case *journal.Join:
 		k, components = m.candidate(d.Candidate), d.Components
@@ -34,7 +34,7 @@ func (m *Model) noteUse(e *journal.Event) {
 	}
 }
 
-func (m *Model) forget(c *component, d *journal.Forget) {
+func (m *Model) delist(c *component, d *journal.Delist) {
 	delete(m.components, c.name)
 	for _, name := range d.Candidates {
 		for _, c := range m.components { // as after a leave
@@ -47,26 +47,26 @@ func (m *Model) forget(c *component, d *journal.Forget) {
 	}
 }
 
-// forgetDecisions assumes that a target shows each intent.
-func (m *Model) forgetDecisions() (due []string) {
-	if m.forgetAfter == 0 {
+// delistDecisions assumes that a target shows each intent.
+func (m *Model) delistDecisions() (due []string) {
+	if m.delistAfter == 0 {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.candidates)) {
 		k := m.candidates[name]
 		heard := latestTime(m.lastHeartbeatAt(k.process()), m.lastReport[k.process()])
-		isGone := k.joinSequence == 0 || m.hasElapsed(heard, max(m.forgetAfter/7, m.policy.Health.StaleAfter))
+		isGone := k.joinSequence == 0 || m.hasElapsed(heard, max(m.delistAfter/7, m.policy.Health.StaleAfter))
 		leads := slices.ContainsFunc(slices.Collect(maps.Values(m.components)), func(c *component) bool {
 			return c.term != nil && !c.hasEnded && k.isHolderOf(c.term)
 		})
-		if isGone && !k.excluded && !leads && m.hasTimedOut(k.usedAt, m.forgetAfter) {
+		if isGone && !k.excluded && !leads && m.hasTimedOut(k.usedAt, m.delistAfter) {
 			due = append(due, "forget "+name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.components)) {
 		c := m.components[name]
 		isOver := (c.term == nil || c.hasEnded) && c.intent == nil && c.schedule == nil && len(c.alerts) == 0 && !m.hasCandidate(c)
-		if name != "" && isOver && m.hasTimedOut(c.usedAt, m.forgetAfter) {
+		if name != "" && isOver && m.hasTimedOut(c.usedAt, m.delistAfter) {
 			due = append(due, name+": forget")
 		}
 	}

@@ -12,16 +12,16 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// Under rule Forget the indexes and cached hashes stay those of a restored view.
-func TestForgettingKeepsDerivedState(t *testing.T) {
-	forgotten := 0
+// Under rule Delist the indexes and cached hashes stay those of a restored view.
+func TestDelistingKeepsDerivedState(t *testing.T) {
+	delisted := 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := newGenerator(t)
-		g.forgetAfter, g.rules = policy.Duration(20*time.Second), view.Rules
+		g.delistAfter, g.rules = policy.Duration(20*time.Second), view.Rules
 		g.takeover()
 		for range g.length(150) {
 			if r, result := g.step(); r.Err == nil && r.Event.Data.Kind() == "forget" && result.Verdict == view.Applied {
-				forgotten++
+				delisted++
 			}
 			require.NoError(t, g.view.CheckDerived())
 			if g.chance("compare", 15) {
@@ -29,7 +29,7 @@ func TestForgettingKeepsDerivedState(t *testing.T) {
 			}
 		}
 	})
-	require.Positive(t, forgotten)
+	require.Positive(t, delisted)
 }
 
 func TestAForgottenNameReturns(t *testing.T) {
@@ -59,11 +59,11 @@ func TestAForgottenNameReturns(t *testing.T) {
 	require.Empty(t, afterAnHour(view.Liveness{}), "it is off")
 	require.NotContains(t, stateOf(t, v), "used")
 
-	apply(journal.Event{Data: &journal.Takeover{Rules: view.Rules, ForgetAfter: policy.Duration(time.Hour)}})
+	apply(journal.Event{Data: &journal.Takeover{Rules: view.Rules, DelistAfter: policy.Duration(time.Hour)}})
 	overtaken := afterAnHour(view.Liveness{})[0]
 	term("S2")
 	require.Equal(t, view.Void, apply(overtaken))
-	overtaken.Data.(*journal.Forget).Basis = v.Group("g").Version
+	overtaken.Data.(*journal.Delist).Basis = v.Group("g").Version
 	require.Equal(t, view.Void, apply(overtaken), "the view checks the conditions itself")
 
 	before, version := v.Component("g", "web").Epoch, v.Group("g").Version

@@ -6,33 +6,33 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// forgottenLaneEntries is the number of entries that take as much memory as a lane.
-const forgottenLaneEntries = 16
+// delistedLaneEntries is the number of entries that take as much memory as a lane.
+const delistedLaneEntries = 16
 
-// noteForgotten marks the lanes of what a record removes from the view, or brings back.
-func (x *Index) noteForgotten(r *journal.Record, result view.Result) {
-	if result.Group.Forgot == 0 && !result.Group.IsForgotten() {
+// noteDelisted marks the lanes of what a record removes from the view, or brings back.
+func (x *Index) noteDelisted(r *journal.Record, result view.Result) {
+	if result.Group.Forgot == 0 && !result.Group.IsDelisted() {
 		return
 	}
-	note := func(component string, isForgotten bool) {
+	note := func(component string, isDelisted bool) {
 		l := x.lanes[componentKey{result.Group.Name, component}]
 		switch {
-		case l != nil && isForgotten && l.forgotten == 0:
-			l.forgotten = r.Sequence
-			x.entryCount += forgottenLaneEntries
-		case l != nil && !isForgotten && l.forgotten != 0:
-			l.forgotten = 0
-			x.entryCount -= forgottenLaneEntries
+		case l != nil && isDelisted && l.delisted == 0:
+			l.delisted = r.Sequence
+			x.entryCount += delistedLaneEntries
+		case l != nil && !isDelisted && l.delisted != 0:
+			l.delisted = 0
+			x.entryCount -= delistedLaneEntries
 		}
 	}
-	note("", result.Group.IsForgotten())
+	note("", result.Group.IsDelisted())
 	for _, c := range result.Concerned {
-		note(c.Name, c.IsForgotten())
+		note(c.Name, c.IsDelisted())
 	}
 }
 
 // Components returns empty reports for the components of the index, also for those that
-// the view has forgotten. An empty name selects all.
+// the view has delisted. An empty name selects all.
 func (x *Index) Components(group, component string) (components []api.ComponentReport) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

@@ -8,20 +8,20 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Candidates, components and groups that ended long ago leave the view (rule Forget). A
+// Candidates, components and groups that ended long ago leave the view (rule Delist). A
 // takeover switches that on, and each removal is a decision with a record, so all instances
 // and every replay agree. Epochs are sequences, so a name that returns needs no tombstone.
 
 // usage is this file's part of a [Handover].
 type usage struct {
-	Used        timestamp `json:"used,omitzero"` // like that of a [Group]
-	isForgotten bool
+	Used       timestamp `json:"used,omitzero"` // like that of a [Group]
+	isDelisted bool
 }
 
-const maxForgottenAtOnce = 100 // candidates
+const maxDelistedAtOnce = 100 // candidates
 
-// ForgetAfter returns the time after which the view forgets, or 0 if it doesn't.
-func (v *View) ForgetAfter() time.Duration { return v.forgetAfter }
+// DelistAfter returns the time after which the view delists, or 0 if it doesn't.
+func (v *View) DelistAfter() time.Duration { return v.delistAfter }
 
 // Component returns the state of a component, or nil.
 func (v *View) Component(group, name string) *Component {
@@ -31,26 +31,26 @@ func (v *View) Component(group, name string) *Component {
 	return nil
 }
 
-// IsForgotten reports whether the group has left the view. It may be nil.
-func (g *Group) IsForgotten() bool { return g != nil && g.isForgotten }
+// IsDelisted reports whether the group has left the view. It may be nil.
+func (g *Group) IsDelisted() bool { return g != nil && g.isDelisted }
 
-// IsForgotten reports whether the component has left the view. It may be nil.
-func (c *Component) IsForgotten() bool {
-	return c != nil && c.Handover != nil && c.Handover.isForgotten
+// IsDelisted reports whether the component has left the view. It may be nil.
+func (c *Component) IsDelisted() bool {
+	return c != nil && c.Handover != nil && c.Handover.isDelisted
 }
 
-// setForgetAfter starts all times when forgetting begins, since none were kept before.
-func (v *View) setForgetAfter(d *journal.Takeover) {
-	after, begins := time.Duration(d.ForgetAfter), v.forgetAfter == 0
-	if !feature.Forgetting.In(d.Rules) {
+// setDelistAfter starts all times when delisting begins, since none were kept before.
+func (v *View) setDelistAfter(d *journal.Takeover) {
+	after, begins := time.Duration(d.DelistAfter), v.delistAfter == 0
+	if !feature.Delisting.In(d.Rules) {
 		after = 0
 	}
-	if after == v.forgetAfter {
+	if after == v.delistAfter {
 		return
 	}
-	v.forgetAfter = after
+	v.delistAfter = after
 	for _, g := range v.groups {
-		g.forgetAfter = after
+		g.delistAfter = after
 		if v.RequeueGroup(g.Name); !begins {
 			continue
 		}
@@ -66,7 +66,7 @@ func (v *View) setForgetAfter(d *journal.Takeover) {
 
 // beginGroup makes all decisions about an earlier life of a new group void.
 func (f *recordApplier) beginGroup() {
-	if g, first := f.group, f.record.Sequence; g.forgetAfter != 0 {
+	if g, first := f.group, f.record.Sequence; g.delistAfter != 0 {
 		g.Used, g.Version, g.Changed, g.Forgot = timestampOf(f.view.time), first, first, first
 		f.view.queue.add(g, nil)
 	}
@@ -106,11 +106,11 @@ func (f *recordApplier) noteUse(verdict Verdict) {
 	}
 }
 
-// mayBeOfForgottenSession reports whether a service's grant is so late that the end of its session may be forgotten.
-func (f *recordApplier) mayBeOfForgottenSession(d *journal.Grant) bool {
+// mayBeOfDelistedSession reports whether a service's grant is so late that the end of its session may be delisted.
+func (f *recordApplier) mayBeOfDelistedSession(d *journal.Grant) bool {
 	e := &f.record.Event
-	return f.group.forgetAfter != 0 && f.component.Epoch == 0 && d.Decision == nil && f.role != journal.RoleObserver &&
-		!e.Time.IsZero() && f.view.time.Sub(e.Time) > f.group.forgetAfter
+	return f.group.delistAfter != 0 && f.component.Epoch == 0 && d.Decision == nil && f.role != journal.RoleObserver &&
+		!e.Time.IsZero() && f.view.time.Sub(e.Time) > f.group.delistAfter
 }
 
 // isOver reports whether nothing keeps a candidate but its times.
@@ -146,17 +146,17 @@ func (g *Group) hasPendingOrder(component string, now time.Time) bool {
 	return slices.ContainsFunc(g.Pending, func(p PendingOrder) bool { return p.Component == component && p.Until.After(now) })
 }
 
-// forgetPace is a day for a week. A candidate that has not left must have been silent for
+// delistPace is a day for a week. A candidate that has not left must have been silent for
 // that long: only the acting instance knows, and it may never act for the whole time.
-func (g *Group) forgetPace() time.Duration { return g.forgetAfter / 7 }
+func (g *Group) delistPace() time.Duration { return g.delistAfter / 7 }
 
 func (d *decider) isUnused(since timestamp) bool {
-	return d.deadlineSurelyPassed(since.time().Add(d.group.forgetAfter))
+	return d.deadlineSurelyPassed(since.time().Add(d.group.delistAfter))
 }
 
-func (d *decider) forgetComponent() {
+func (d *decider) delistComponent() {
 	g, c := d.group, d.component
-	if g.forgetAfter == 0 {
+	if g.delistAfter == 0 {
 		return
 	}
 	for _, p := range g.Pending {
@@ -164,38 +164,38 @@ func (d *decider) forgetComponent() {
 	}
 	d.reevaluateAt(c.job().keptUntil())
 	if c.isOver(g, d.now) && d.isUnused(c.handoverState().Used) {
-		d.decidedEvents = []journal.Data{&journal.Forget{}}
+		d.decidedEvents = []journal.Data{&journal.Delist{}}
 	}
 }
 
-func (d *decider) forgetCandidatesOrGroup() {
+func (d *decider) delistCandidatesOrGroup() {
 	g := d.group
-	if g.forgetAfter == 0 {
+	if g.delistAfter == 0 {
 		return
 	}
-	d.reevaluateAt(d.now.Add(g.forgetPace())) // not every record that ends something queues the group
+	d.reevaluateAt(d.now.Add(g.delistPace())) // not every record that ends something queues the group
 	var names []string
 	for _, k := range g.Candidates {
 		if !d.isUnused(k.Used) || !k.isOver(g) {
 			continue
 		}
-		if heard, isSilent := d.liveness.Stale[k.holderKey(g)]; k.Joined == 0 || (isSilent && d.deadlinePassed(heard.Add(g.forgetPace()))) {
+		if heard, isSilent := d.liveness.Stale[k.holderKey(g)]; k.Joined == 0 || (isSilent && d.deadlinePassed(heard.Add(g.delistPace()))) {
 			names = append(names, k.Name)
 		}
 	}
 	slices.Sort(names)
 	isConfigured := d.liveness.IsConfigured != nil && d.liveness.IsConfigured(g.Name)
 	if names != nil || (!isConfigured && g.isOver(d.now) && d.isUnused(g.Used)) {
-		d.decidedEvents = []journal.Data{&journal.Forget{Candidates: names[:min(len(names), maxForgottenAtOnce)]}}
+		d.decidedEvents = []journal.Data{&journal.Delist{Candidates: names[:min(len(names), maxDelistedAtOnce)]}}
 	}
 }
 
-// MayForget checks the conditions of a decision again, at the time of its record. c is nil
+// MayDelist checks the conditions of a decision again, at the time of its record. c is nil
 // unless it is about a component. Half the time is enough to show that no record has come
 // in between, and leaves room for the clocks.
-func (g *Group) MayForget(c *Component, d *journal.Forget, now time.Time) bool {
+func (g *Group) MayDelist(c *Component, d *journal.Delist, now time.Time) bool {
 	isUnused := func(since timestamp) bool {
-		return g.forgetAfter != 0 && since != 0 && now.Sub(since.time()) >= g.forgetAfter/2
+		return g.delistAfter != 0 && since != 0 && now.Sub(since.time()) >= g.delistAfter/2
 	}
 	switch {
 	case c != nil:
@@ -209,14 +209,14 @@ func (g *Group) MayForget(c *Component, d *journal.Forget, now time.Time) bool {
 	})
 }
 
-// applyForget marks a component or the group. It is removed after the rest of the record's
+// applyDelist marks a component or the group. It is removed after the rest of the record's
 // work, and the result still has it, for those who keep state of their own about it.
-func (f *recordApplier) applyForget(d *journal.Forget) judgement {
+func (f *recordApplier) applyDelist(d *journal.Delist) judgement {
 	g, c := f.group, f.component
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)
 	}
-	if !g.MayForget(c, d, f.view.time) {
+	if !g.MayDelist(c, d, f.view.time) {
 		return f.result(Void, "it is in use again")
 	}
 	for _, name := range d.Candidates {
@@ -225,9 +225,9 @@ func (f *recordApplier) applyForget(d *journal.Forget) judgement {
 	if c != nil {
 		f.endElection()
 		g.setTerm(c, nil)
-		c.mutableHandover().isForgotten = true
+		c.mutableHandover().isDelisted = true
 	}
-	g.isForgotten = c == nil && len(d.Candidates) == 0
+	g.isDelisted = c == nil && len(d.Candidates) == 0
 	if c == nil || len(g.Components) == 1 {
 		f.view.queue.add(g, nil)
 	}
@@ -246,22 +246,22 @@ func (f *recordApplier) dropCandidate(k *Candidate) {
 	delete(f.group.Candidates, k.Name)
 }
 
-// dropForgotten removes what the record has marked, also from all indexes.
-func (f *recordApplier) dropForgotten() {
+// dropDelisted removes what the record has marked, also from all indexes.
+func (f *recordApplier) dropDelisted() {
 	v, g, c := f.view, f.group, f.component
-	if c.IsForgotten() {
+	if c.IsDelisted() {
 		for name, t := range c.Targets {
 			g.keepFence(name, max(t.Pushed, t.Ordered))
 		}
 		g.Forgot = f.record.Sequence
 		delete(g.Components, c.Name)
 		delete(v.transfers, c)
-		g.index.forget(c)
-		g.hashCache.forget(c)
-		v.queue.forget(g, c)
+		g.index.delist(c)
+		g.hashCache.delist(c)
+		v.queue.delist(g, c)
 		f.component = nil
 	}
-	if g.isForgotten {
+	if g.isDelisted {
 		delete(v.groups, g.Name)
 		delete(v.queue.groups, g)
 		v.queue.setTimer(&g.queue.timer, timer{})

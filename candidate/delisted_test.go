@@ -10,11 +10,11 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-func TestForgottenCandidateJoinsAgain(t *testing.T) {
+func TestDelistedCandidateJoinsAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sim := newSimulation(t, managedPolicy())
 		sim.update(func() {
-			sim.core.ForgetAfter = policy.Duration(5 * time.Minute)
+			sim.core.DelistAfter = policy.Duration(5 * time.Minute)
 			sim.check(sim.core.TakeOver(newID(), time.Now()))
 		})
 		a := startService(t, sim, "a")

@@ -20,8 +20,8 @@ func (c *Core) isConfigured(group string) bool {
 	return ok
 }
 
-// forget drops what the core has about the subject of an applied forget.
-func (c *Core) forget(d *journal.Forget, result view.Result) {
+// delist drops what the core has about the subject of an applied [journal.Delist].
+func (c *Core) delist(d *journal.Delist, result view.Result) {
 	g := result.Group
 	for _, name := range d.Candidates {
 		key := candidateKey{g.Name, name}
@@ -37,20 +37,20 @@ func (c *Core) forget(d *journal.Forget, result view.Result) {
 			delete(c.writers, o)
 		}
 	}
-	if g.IsForgotten() && c.active {
+	if g.IsDelisted() && c.active {
 		c.needsPolicyCheck[g.Name] = true // it may just have entered the configuration
 	}
 }
 
-// forgetAfter returns the time for a takeover.
-func (p *Projector) forgetAfter() time.Duration {
-	if p.cfg.ForgetAfter == nil {
+// delistAfter returns the time for a takeover.
+func (p *Projector) delistAfter() time.Duration {
+	if p.cfg.DelistAfter == nil {
 		return 0
 	}
-	return p.cfg.ForgetAfter()
+	return p.cfg.DelistAfter()
 }
 
-// isLeftover reports whether an observation is of an object that a forgotten component has left
+// isLeftover reports whether an observation is of an object that a delisted component has left
 // behind with its fence. Recording it would bring the component back at each takeover.
 func (p *Projector) isLeftover(group string, o *Observation) (is bool) {
 	p.Read(func(v *view.View) {
@@ -64,7 +64,7 @@ func (p *Projector) isLeftover(group string, o *Observation) (is bool) {
 // process, since the scan after a takeover finds them again.
 type keyDrops struct {
 	mu    sync.Mutex
-	keys  []StoredEntry // with the sequence up to which each is forgotten
+	keys  []StoredEntry // with the sequence up to which each is delisted
 	added chan struct{}
 }
 
@@ -106,6 +106,6 @@ func (p *Projector) dropKey(ctx context.Context, key *StoredEntry) {
 		if cancel(); err == nil || ctx.Err() != nil {
 			return
 		}
-		p.cfg.Logger.Warn("failed to remove a forgotten component from the bucket of leaders", "error", err, "retryIn", wait)
+		p.cfg.Logger.Warn("failed to remove a delisted component from the bucket of leaders", "error", err, "retryIn", wait)
 	}
 }

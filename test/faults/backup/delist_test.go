@@ -12,7 +12,7 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/journald"
 )
 
-func TestForgettingBeginsWithRetention(t *testing.T) {
+func TestDelistingBeginsWithRetention(t *testing.T) {
 	s := newSite(t, 3)
 	s.more = managed + "retention: {forgetAfter: 1h}\n"
 	s.start()

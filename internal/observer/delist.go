@@ -6,14 +6,14 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// isForgotten reports whether the view has had the election, and has it no more.
-func (s *electionState) isForgotten(v *view.View, key Key) bool {
-	return v.ForgetAfter() != 0 && s.epoch != 0 && s.epoch <= v.Sequence() && v.Component(key.Group, key.Component) == nil
+// isDelisted reports whether the view has had the election, and has it no more.
+func (s *electionState) isDelisted(v *view.View, key Key) bool {
+	return v.DelistAfter() != 0 && s.epoch != 0 && s.epoch <= v.Sequence() && v.Component(key.Group, key.Component) == nil
 }
 
-// dropForgotten removes the elections that the view has forgotten from the caches,
+// dropDelisted removes the elections that the view has delisted from the caches,
 // whenever those have doubled.
-func (r *Recorder) dropForgotten() {
+func (r *Recorder) dropDelisted() {
 	var gone map[Key]*electionState
 	r.mu.Lock()
 	if len(r.electionStates) > 2*r.statesAfterDrop {
@@ -25,7 +25,7 @@ func (r *Recorder) dropForgotten() {
 	}
 
 	r.journal.Read(func(v *view.View) {
-		maps.DeleteFunc(gone, func(key Key, s *electionState) bool { return !s.isForgotten(v, key) })
+		maps.DeleteFunc(gone, func(key Key, s *electionState) bool { return !s.isDelisted(v, key) })
 	})
 	r.mu.Lock()
 	defer r.mu.Unlock()

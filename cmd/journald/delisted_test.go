@@ -16,13 +16,13 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-func TestHistoryOfAForgottenComponent(t *testing.T) {
+func TestHistoryOfADelistedComponent(t *testing.T) {
 	t.Parallel()
 	settings := node.Local("a", t.TempDir(), 1<<30)
-	open := func(forgetAfter time.Duration) (*node.Node, *testServer) {
+	open := func(delistAfter time.Duration) (*node.Node, *testServer) {
 		n, err := node.Open(t.Context(), node.Config{
 			Settings: settings, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
-			AdjustProjector: func(_ *node.Node, c *projector.Config) { c.ForgetAfter = func() time.Duration { return forgetAfter } },
+			AdjustProjector: func(_ *node.Node, c *projector.Config) { c.DelistAfter = func() time.Duration { return delistAfter } },
 		})
 		require.NoError(t, err)
 		wait.Until(t, "it acts", func() bool { return n.Projector.Status().Active })

@@ -11,9 +11,9 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// evenIfForgotten is WithShortName for a question about the past. If journald has
-// forgotten the component, it asks about the moment before that.
-func evenIfForgotten(ctx context.Context, r *cli.Remote, name string, at *cli.WhenFlag, run func(name string) error) error {
+// evenIfDelisted is WithShortName for a question about the past. If journald has
+// delisted the component, it asks about the moment before that.
+func evenIfDelisted(ctx context.Context, r *cli.Remote, name string, at *cli.WhenFlag, run func(name string) error) error {
 	unknown := r.WithShortName(ctx, name, run)
 	group, component, err := cli.ParseComponent(name)
 	if err != nil || at.Text != "" || !cli.IsUnknownName(unknown) {
@@ -24,11 +24,11 @@ func evenIfForgotten(ctx context.Context, r *cli.Remote, name string, at *cli.Wh
 	query.Set("limit", "1000")
 	var page api.Records
 	if err := r.Get(ctx, "/v1/events?"+query.Encode(), &page); err != nil {
-		return errors.Join(unknown, fmt.Errorf("it is not known whether it was forgotten: %w", err))
+		return errors.Join(unknown, fmt.Errorf("it is not known whether it was delisted: %w", err))
 	}
 	for _, record := range slices.Backward(page.Records) {
 		if record.Verdict == view.Applied {
-			fmt.Fprintf(r.Err, "%s was forgotten with record %d. This is the state before.\n", name, record.Sequence)
+			fmt.Fprintf(r.Err, "%s was delisted with record %d. This is the state before.\n", name, record.Sequence)
 			return errors.Join(at.Set(fmt.Sprint("seq:", record.Sequence-1)), run(name))
 		}
 	}
