@@ -208,7 +208,7 @@ func requireFull(t *testing.T, at string, v reflect.Value) {
 		}
 		if slices.Contains([]string{"Adopts", "Retires", "Balance", "Balances", "Continues", "End", "Ends", "Follows", "Proven", "Seen", "UnfitStandbys", "Vacant"}, f.Name) ||
 			slices.Contains([]string{"Ahead", "Relayed", "StopWithin", "Job", "OncePer", "Waited", "AlertAfter", "GaveUp", "Defers", "Renews", "Heartbeats", "Lapsed", "LastActive", "Origin"}, f.Name) ||
-			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "watchUse", "watchObstacle", "confirmReady", "alertRenewed", "alertSubject", "clearLed", "joinManaged", "takeoverForgetAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
+			f.Name == "Revokes" || slices.Contains([]string{"watchReason", "watchCause", "watchWriter", "watchOwner", "watchLastRenewal", "watchAbsence", "watchWorkload", "watchUse", "watchObstacle", "confirmReady", "alertRenewed", "alertSubject", "clearLed", "joinManaged", "takeoverDelistAfter", "transferDecision", "rejectDecision"}, at+f.Name) {
 			continue // see TestMembersSinceRules3
 		}
 		if at == "takeover" && (f.Name == "Needs" || f.Name == "FinishedBy") {
