@@ -33,7 +33,7 @@ var kinds = []kindOfEvent{ //nolint:gochecknoglobals // never changed, and read 
 
 	// Records of journald itself.
 	kindOf[Takeover](false), kindOf[Push](false), kindOf[Yield](false), kindOf[Hold](false), kindOf[Stale](false),
-	kindOf[Alert](false), kindOf[Clear](false), kindOf[Delist](false), kindOf[Checkpoint](false), kindOf[Refusal](false),
+	kindOf[Alert](false), kindOf[Clear](false), kindOf[Forget](false), kindOf[Checkpoint](false), kindOf[Refusal](false),
 	kindOf[Cut](false), kindOf[Restore](false),
 }
 

@@ -27,7 +27,7 @@ type Takeover struct {
 	// FinishedBy is the admin who has finished an upgrade, if its rules begin here.
 	FinishedBy string `json:"finishedBy,omitzero"`
 
-	// DelistAfter switches on [Delist], up to the next takeover.
+	// DelistAfter switches on [Forget], up to the next takeover.
 	DelistAfter policy.Duration `json:"forgetAfter,omitzero"`
 
 	// LastActive is the last time at which an instance is known to have been active. It is
@@ -51,9 +51,9 @@ type Location struct {
 	unknownMembers
 }
 
-// Delist removes something that ended long ago from the view: the component of its
+// Forget removes something that ended long ago from the view: the component of its
 // subject, else the named candidates, else the group.
-type Delist struct {
+type Forget struct {
 	Candidates []string `json:"candidates,omitempty"`
 	Decision
 	unknownMembers

@@ -41,7 +41,7 @@ func (*Hold) Kind() string       { return "hold" }
 func (*Stale) Kind() string      { return "stale" }
 func (*Alert) Kind() string      { return "alert" }
 func (*Clear) Kind() string      { return "clear" }
-func (*Delist) Kind() string     { return "forget" }
+func (*Forget) Kind() string     { return "forget" }
 func (*Checkpoint) Kind() string { return "checkpoint" }
 func (*Cut) Kind() string        { return "cut" }
 func (*Restore) Kind() string    { return "restore" }
@@ -74,7 +74,7 @@ func (*Hold) subjectScope() subjectScope       { return componentScope }
 func (*Stale) subjectScope() subjectScope      { return groupScope }
 func (*Alert) subjectScope() subjectScope      { return eitherScope }
 func (*Clear) subjectScope() subjectScope      { return eitherScope }
-func (*Delist) subjectScope() subjectScope     { return eitherScope }
+func (*Forget) subjectScope() subjectScope     { return eitherScope }
 func (*Checkpoint) subjectScope() subjectScope { return allScope }
 func (*Cut) subjectScope() subjectScope        { return allScope }
 func (*Restore) subjectScope() subjectScope    { return allScope }
@@ -352,7 +352,7 @@ func (d *Takeover) validate(c *checker) {
 	}
 }
 
-func (d *Delist) validate(c *checker) {
+func (d *Forget) validate(c *checker) {
 	c.listLength("candidates", len(d.Candidates))
 	for i, name := range d.Candidates {
 		c.name(indexedField("candidates", i), name, printable)
@@ -508,7 +508,7 @@ func DecisionOf(d Data) (decision *Decision, decides bool) {
 		return &d.Decision, true
 	case *Alert:
 		return &d.Decision, true
-	case *Delist:
+	case *Forget:
 		return &d.Decision, true
 	case *Clear:
 		return &d.Decision, true

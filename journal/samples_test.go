@@ -113,7 +113,7 @@ func decisions() []journal.Data {
 		&journal.Stale{Candidate: "jm-1", Incarnation: incarnation, Since: at(1), Decision: *decided()},
 		&journal.Alert{Name: "NoLeader", Reason: "for 30s", Decision: *decided()},
 		&journal.Clear{Name: "NoLeader", Reason: "jm-2 leads", Decision: *decided()},
-		&journal.Delist{Candidates: []string{"jm-1"}, Decision: *decided()},
+		&journal.Forget{Candidates: []string{"jm-1"}, Decision: *decided()},
 		&journal.Checkpoint{Sequence: 1000, ViewHash: "5feceb66ffc86f38", TreeSize: 1000, RootHash: "6b86b273ff34fce1"},
 		&journal.Refusal{Order: "transfer", Actor: "token:bob", Reason: "token:bob lacks the right order"},
 		&journal.Cut{Instance: "a"},

@@ -20,8 +20,8 @@ func (c *Core) isConfigured(group string) bool {
 	return ok
 }
 
-// delist drops what the core has about the subject of an applied [journal.Delist].
-func (c *Core) delist(d *journal.Delist, result view.Result) {
+// delist drops what the core has about the subject of an applied [journal.Forget].
+func (c *Core) delist(d *journal.Forget, result view.Result) {
 	g := result.Group
 	for _, name := range d.Candidates {
 		key := candidateKey{g.Name, name}

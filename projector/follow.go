@@ -99,7 +99,7 @@ func (p *Projector) applyAndNotify(batch []journal.Record) (logCalls []func()) {
 			logCalls = append(logCalls, messages...)
 			logCalls = append(logCalls, p.warnOfEndedDuties(r, duties)...)
 		}
-		if _, ok := r.Event.Data.(*journal.Delist); ok && result.Verdict == view.Applied && r.Event.Component != "" && p.core.Active() {
+		if _, ok := r.Event.Data.(*journal.Forget); ok && result.Verdict == view.Applied && r.Event.Component != "" && p.core.Active() {
 			p.queueDrop(r.Event.Group, r.Event.Component, r.Sequence)
 		}
 		if isPolicy {

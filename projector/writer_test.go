@@ -225,7 +225,7 @@ func TestWriterForcesAnElectionOnlyAfterConfirmWithin(t *testing.T) {
 	require.Equal(t, "jm-1", h.finishPush(core, written, nil).Document.Reelect)
 }
 
-// Rule Forget.
+// Rule Delist.
 func TestWriterEndsWithItsForgottenGroup(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(Settings{Defaults: policy.Default()})
@@ -279,7 +279,7 @@ func TestWritersOfANewLayoutStartWithTheNextPoll(t *testing.T) {
 	require.Equal(t, "rest", h.finishPush(core, written, nil).Object.Component)
 }
 
-// Rule Forget: the record of a push would bring the group back.
+// Rule Delist: the record of a push would bring the group back.
 func TestWriterRecordsNothingForAForgottenGroup(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(configMap("cm")))

@@ -46,7 +46,7 @@ func (x *termIndex) noteRemovable(name string) {
 
 // evictOldestAbsentCandidate removes a candidate if the group has too many that
 // have not joined. It removes the one with the oldest record, but no leader and
-// no excluded candidate. Rule Forget takes its place, so that each removal has a record.
+// no excluded candidate. Rule Delist takes its place, so that each removal has a record.
 func (g *Group) evictOldestAbsentCandidate() {
 	if g.delistAfter != 0 || len(g.Candidates)-g.index.joinedCandidateCount < maxAbsentCandidates {
 		return

@@ -353,7 +353,7 @@ func attachDecisionToEvent(data journal.Data, d journal.Decision) (discriminator
 		return fmt.Sprint(d.Cause)
 	case *journal.Watch: // a note states no decision
 		return fmt.Sprint(e.Follows)
-	case *journal.Delist:
+	case *journal.Forget:
 		e.Decision = d
 	case *journal.Resume:
 		e.Decision = &d

@@ -164,7 +164,7 @@ func (d *decider) delistComponent() {
 	}
 	d.reevaluateAt(c.job().keptUntil())
 	if c.isOver(g, d.now) && d.isUnused(c.handoverState().Used) {
-		d.decidedEvents = []journal.Data{&journal.Delist{}}
+		d.decidedEvents = []journal.Data{&journal.Forget{}}
 	}
 }
 
@@ -186,14 +186,14 @@ func (d *decider) delistCandidatesOrGroup() {
 	slices.Sort(names)
 	isConfigured := d.liveness.IsConfigured != nil && d.liveness.IsConfigured(g.Name)
 	if names != nil || (!isConfigured && g.isOver(d.now) && d.isUnused(g.Used)) {
-		d.decidedEvents = []journal.Data{&journal.Delist{Candidates: names[:min(len(names), maxDelistedAtOnce)]}}
+		d.decidedEvents = []journal.Data{&journal.Forget{Candidates: names[:min(len(names), maxDelistedAtOnce)]}}
 	}
 }
 
 // MayDelist checks the conditions of a decision again, at the time of its record. c is nil
 // unless it is about a component. Half the time is enough to show that no record has come
 // in between, and leaves room for the clocks.
-func (g *Group) MayDelist(c *Component, d *journal.Delist, now time.Time) bool {
+func (g *Group) MayDelist(c *Component, d *journal.Forget, now time.Time) bool {
 	isUnused := func(since timestamp) bool {
 		return g.delistAfter != 0 && since != 0 && now.Sub(since.time()) >= g.delistAfter/2
 	}
@@ -211,7 +211,7 @@ func (g *Group) MayDelist(c *Component, d *journal.Delist, now time.Time) bool {
 
 // applyDelist marks a component or the group. It is removed after the rest of the record's
 // work, and the result still has it, for those who keep state of their own about it.
-func (f *recordApplier) applyDelist(d *journal.Delist) judgement {
+func (f *recordApplier) applyDelist(d *journal.Forget) judgement {
 	g, c := f.group, f.component
 	if why := f.voidReason(&d.Decision); why != "" {
 		return f.result(Void, why)

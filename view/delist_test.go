@@ -63,7 +63,7 @@ func TestAForgottenNameReturns(t *testing.T) {
 	overtaken := afterAnHour(view.Liveness{})[0]
 	term("S2")
 	require.Equal(t, view.Void, apply(overtaken))
-	overtaken.Data.(*journal.Delist).Basis = v.Group("g").Version
+	overtaken.Data.(*journal.Forget).Basis = v.Group("g").Version
 	require.Equal(t, view.Void, apply(overtaken), "the view checks the conditions itself")
 
 	before, version := v.Component("g", "web").Epoch, v.Group("g").Version

@@ -132,5 +132,5 @@ func TestAVacancyFromABackupIsForgotten(t *testing.T) {
 	require.True(t, v.Component("g", "c").IsFromBackup())
 	decided := v.Decide(epoch.Add(time.Hour), view.Liveness{}, neverBusy)
 	require.Len(t, decided, 1)
-	require.IsType(t, &journal.Delist{}, decided[0].Events("projector/p", 1, epoch)[0].Data)
+	require.IsType(t, &journal.Forget{}, decided[0].Events("projector/p", 1, epoch)[0].Data)
 }

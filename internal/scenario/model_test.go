@@ -69,7 +69,7 @@ func TestRandomForgettingFollowsTheRules(t *testing.T) {
 			g.line("advance: 90s")
 		}
 		for _, r := range g.w.log.Records {
-			if _, ok := r.Event.Data.(*journal.Delist); ok {
+			if _, ok := r.Event.Data.(*journal.Forget); ok {
 				forgotten[r.Event.Component != ""]++
 			}
 		}
@@ -221,7 +221,7 @@ func decisionOf(r *journal.Record) string {
 		what = "alert " + d.Name
 	case *journal.Clear:
 		what = "clear " + d.Name
-	case *journal.Delist:
+	case *journal.Forget:
 		what = strings.Join(append([]string{"forget"}, d.Candidates...), " ")
 	case *journal.Stale:
 		what = "stale " + d.Candidate

@@ -129,7 +129,7 @@ func (s *candidateSubscriptions) recordApplied(r *journal.Record, result view.Re
 		gs.notify(d.Candidate)
 	case *journal.Health:
 		gs.notify(d.Candidate)
-	case *journal.Delist:
+	case *journal.Forget:
 		for _, name := range d.Candidates {
 			gs.notify(name)
 		}

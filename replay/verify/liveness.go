@@ -31,7 +31,7 @@ func possibleHeartbeatStates(g *view.Group, c *view.Component, e *journal.Event)
 			return
 		}
 
-		if d, ok := e.Data.(*journal.Delist); ok {
+		if d, ok := e.Data.(*journal.Forget); ok {
 			silent := map[view.Holder]time.Time{}
 			for _, name := range d.Candidates {
 				silent[view.Holder{Group: g.Name, Candidate: name, Incarnation: g.Candidates[name].Incarnation}] = placeholderLeaseExpiry()

@@ -183,7 +183,7 @@ func (s *simulation) adaptRecord(r *journal.Record, applied bool) (*journal.Reco
 			s.yieldedSessions[r.Event.Group+"/"+r.Event.Component] = d.Session
 		}
 		return nil, nil
-	case *journal.Hold, *journal.Delist:
+	case *journal.Hold, *journal.Forget:
 		return nil, nil
 	case *journal.Takeover: // the simulation delists nothing, since its result has all components
 		return copyWithData(r, &journal.Takeover{Instance: d.Instance, Rules: d.Rules}), nil

@@ -155,7 +155,7 @@ func (j *judge) receive(r *journal.Record) {
 	case *journal.Confirm:
 		l := j.lock(r.Event.Component)
 		l.isExpected, l.isDropped = true, false
-	case *journal.Delist:
+	case *journal.Forget:
 		if r.Event.Component != "" {
 			j.lock(r.Event.Component).isDropped = true
 		}

@@ -165,7 +165,7 @@ func translate(p *plan, group string, before, records []journal.Record, v interp
 
 // apply applies a record to the view, but keeps the group, which a scenario always has.
 func (t *translator) apply(r *journal.Record) view.Result {
-	if d, ok := r.Event.Data.(*journal.Delist); ok && r.Event.Component == "" && len(d.Candidates) == 0 {
+	if d, ok := r.Event.Data.(*journal.Forget); ok && r.Event.Component == "" && len(d.Candidates) == 0 {
 		return view.Result{Verdict: view.Void, Group: t.view.Group(t.group)}
 	}
 	return t.view.Apply(r)

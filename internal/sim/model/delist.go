@@ -12,7 +12,7 @@ func (m *Model) noteUse(e *journal.Event) {
 	var k *candidate
 	components := []string{e.Component}
 	switch d := e.Data.(type) {
-	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Delist:
+	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Forget:
 		return
 	case *journal.Join:
 		k, components = m.candidate(d.Candidate), d.Components
@@ -34,7 +34,7 @@ func (m *Model) noteUse(e *journal.Event) {
 	}
 }
 
-func (m *Model) delist(c *component, d *journal.Delist) {
+func (m *Model) delist(c *component, d *journal.Forget) {
 	delete(m.components, c.name)
 	for _, name := range d.Candidates {
 		for _, c := range m.components { // as after a leave

@@ -239,7 +239,7 @@ func (m *Model) applyEvent(e *journal.Event, c *component) string {
 	case *journal.Takeover:
 		m.takeOver()
 		m.delistAfter = d.DelistAfter
-	case *journal.Delist:
+	case *journal.Forget:
 		m.delist(c, d)
 	case *journal.Policy:
 		m.policy = d.Policy
