@@ -15,9 +15,11 @@ type Hindsight struct {
 
 // pastComponent is the state of a component at the moment.
 type pastComponent struct {
-	terms         []Session // those that had begun, oldest first; nil if the past view has them right
-	intent        *Intent   // of the last one, if that is still known
-	stopped       *Term     // how the last one had stopped, if it is still open
+	terms         []Session     // those that had begun, oldest first; nil if the past view has them right
+	late          []LateSession // those of them that were reported late, and had ended
+	isLastKnown   bool          // the past view has the last one right
+	intent        *Intent       // of the last one, if that is still known
+	stopped       *Term         // how the last one had stopped, if it is still open
 	ends          []EndNote
 	interruptions []Interruption
 }
@@ -48,7 +50,8 @@ func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
 			p.interruptions = []Interruption{{Observer: i.Observer, Since: i.Since, Reason: i.Reason}}
 		}
 	}
-	if c.Shown <= sequence && (c.Term == nil || c.Term.Stopped == 0) {
+	hasLateNews := c.hasLateNews(sequence, at)
+	if c.Shown <= sequence && (c.Term == nil || c.Term.Stopped == 0) && !hasLateNews {
 		return p
 	}
 
@@ -61,7 +64,8 @@ func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
 	if last.Period().Until.After(at) {
 		last.Until, last.Ended = 0, 0
 	}
-	if last.Epoch <= sequence && (last.Until == 0 || (last.Ended != 0 && last.Ended <= sequence)) {
+	p.isLastKnown = last.Epoch <= sequence && (last.Until == 0 || (last.Ended != 0 && last.Ended <= sequence))
+	if p.isLastKnown && !hasLateNews {
 		return p
 	}
 	if l := c.Leader(); l != nil && l.Session == last.ID {
@@ -73,7 +77,19 @@ func (c *Component) lookBack(sequence uint64, at time.Time) (p pastComponent) {
 	}
 	p.terms, p.ends = terms[i:], slices.Clone(c.handoverState().Ends)
 	slices.Reverse(p.terms)
+	p.late = slices.DeleteFunc(slices.Clone(c.handoverState().Late), func(s LateSession) bool { return s.Until.time().After(at) })
 	return p
+}
+
+// hasLateNews reports whether a record after a sequence has added or completed a term that had ended by a time.
+func (c *Component) hasLateNews(sequence uint64, at time.Time) bool {
+	for s := range c.EndedTerms {
+		isNews := s.Confirmed > sequence || (max(s.Epoch, s.Ended) > sequence && c.LateTerm(s.Epoch) != nil)
+		if isNews && s.Until != 0 && !s.Until.time().After(at) {
+			return true
+		}
+	}
+	return false
 }
 
 // copyTerms returns all terms, the newest first. A late one without an end has that of the next grant.
@@ -127,22 +143,55 @@ func (g *Group) correct(c *Component, past pastComponent) (undo func()) {
 }
 
 func (g *Group) setPastTerms(c *Component, past pastComponent) {
-	last := past.terms[len(past.terms)-1]
+	last, knownStop := past.terms[len(past.terms)-1], g.lastStopOfWork(c)
 	if c.Epoch != last.Epoch {
 		c.Intent = past.intent
 	}
-	if until := last.Period().Until; c.Epoch != last.Epoch || c.LeaderlessSince.IsZero() || until.Before(c.LeaderlessSince) {
-		c.LeaderlessSince = until
+	c.Epoch = last.Epoch
+	c.Sessions = slices.DeleteFunc(slices.Clone(past.terms), func(s Session) bool {
+		return s.Ended == 0 || slices.ContainsFunc(past.late, func(l LateSession) bool { return l.Epoch == s.Epoch })
+	})
+	c.Handover.Ends, c.Handover.Late = past.ends, past.late
+	if !past.isLastKnown {
+		c.Handover.Told, c.Handover.Released = 0, 0
+		g.setTerm(c, g.pastTerm(c, &last, past.stopped))
 	}
-	c.Epoch, c.Sessions = last.Epoch, past.terms
-	c.Handover.Told, c.Handover.Released, c.Handover.Ends, c.Handover.Late = 0, 0, past.ends, nil
-	if last.Ended != 0 {
-		g.setTerm(c, nil)
-		return
+
+	switch stop := g.lastStopOfWork(c); {
+	case past.isLastKnown && c.LeaderlessSince.IsZero():
+	case c.Term != nil && g.isWorking(c.Term):
+		c.LeaderlessSince = time.Time{}
+	case stop != knownStop && stop != 0:
+		c.LeaderlessSince = stop.time()
+	case c.LeaderlessSince.IsZero() && !g.hasWorked(c, &last): // no leader had been wanted before its grant
+		c.LeaderlessSince = last.Since.time()
 	}
-	c.Sessions = past.terms[:len(past.terms)-1]
-	t := *cmp.Or(past.stopped, &Term{})
-	t.Epoch, t.Candidate, t.Session, t.Since = last.Epoch, last.Candidate, last.ID, last.Since.time()
-	t.Began, t.Stopped, t.Confirmed, t.ConfirmedBy = last.Since, last.Until, last.Confirmed != 0, last.Confirmed
-	g.setTerm(c, &t)
+}
+
+// pastTerm returns a session as the open term, or nil if it had ended.
+func (g *Group) pastTerm(c *Component, s *Session, stopped *Term) *Term {
+	if s.Ended != 0 {
+		return nil
+	}
+	t := *cmp.Or(stopped, &Term{})
+	t.Epoch, t.Candidate, t.Session, t.Since = s.Epoch, s.Candidate, s.ID, s.Since.time()
+	t.Stopped, t.Confirmed, t.ConfirmedBy = s.Until, s.Confirmed != 0, s.Confirmed
+	if g.hasWorked(c, s) {
+		t.Began = s.Since
+	}
+	return &t
+}
+
+func (g *Group) hasWorked(c *Component, s *Session) bool {
+	return s.Confirmed != 0 || g.worksFromGrant() || c.FromObserver()
+}
+
+// lastStopOfWork returns the stop of the newest holder that has worked. It is 0 if that still does, or if there is none.
+func (g *Group) lastStopOfWork(c *Component) timestamp {
+	for s := range c.AllTerms {
+		if g.hasWorked(c, s) {
+			return s.Until
+		}
+	}
+	return 0
 }

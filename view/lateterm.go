@@ -125,7 +125,7 @@ func (f *recordApplier) noteLateReport() *LateTerm {
 func (f *recordApplier) noteLateConfirm(s *Session) {
 	isCounted := s.Confirmed != 0 || f.group.worksFromGrant() || f.group.Policy.Election == policy.Managed
 	if since := max(s.Since, f.statedTime()); !isCounted && since < s.Until {
-		s.Confirmed, f.lateWork = f.record.Sequence, &Session{Candidate: s.Candidate, Since: since, Until: s.Until}
+		s.Confirmed, f.lateWork = f.record.Sequence, &Session{Epoch: s.Epoch, Candidate: s.Candidate, Since: since, Until: s.Until}
 		f.beginGapAfter(s)
 	}
 }
@@ -153,6 +153,22 @@ func isVoluntary(reason string) bool {
 func (f *recordApplier) beginGapAfter(s *Session) {
 	if c := f.component; f.group.has(feature.Availability) && !c.LeaderlessSince.IsZero() {
 		c.redateGap(maxTime(c.LeaderlessSince, s.Until.time()))
+	}
+}
+
+// redateGapFor corrects the start of the present downtime by a late term. Only a holder that has confirmed has worked, so the
+// downtime begins earlier if the term has cut its predecessor short without that, or if it has ended before the next one began.
+func (f *recordApplier) redateGapFor(late *LateTerm) {
+	c := f.component
+	_, next := c.termsAround(late.Since)
+	switch since := c.LeaderlessSince; {
+	case !f.group.has(feature.LateDowntime):
+		f.beginGapAfter(&late.Session)
+	case since.IsZero(), since.After(late.NextSince), next == nil, next.Confirmed != 0: // the term has no part in it
+	case late.Confirmed != 0:
+		c.redateGap(late.Until.time())
+	default:
+		c.redateGap(minTime(since, late.Since.time()))
 	}
 }
 

@@ -76,7 +76,6 @@ func (m *Metrics) redate(step *view.ClockStep) {
 // since without a standby its term stays open.
 func (s *componentStats) follow(step *tracker.Step, c *view.Component) *tracker.Term {
 	change := s.track.Update(step, c)
-	s.settled += change.FirstWait // scrapes have counted it, and a counter can't take that back
 	if step.Group.HasFinalGaps(c) {
 		s.settled += s.track.Downtime(s.group, s.track.Settle())
 	}
@@ -122,7 +121,7 @@ func endLabel(e tracker.Ending) string {
 // leaderlessAt returns the component's time without a leader until now.
 func (s *componentStats) leaderlessAt(now time.Time) time.Duration {
 	periods := s.track.All(tracker.Nanos(now), tracker.Present{})
-	// A late record may shorten a gap, but a counter must never decrease.
-	s.scraped = max(s.scraped, s.settled+s.track.Downtime(s.group, periods))
+	// A late record may shorten a gap, but a counter must never decrease. Scrapes have also counted the wait for the first leader.
+	s.scraped = max(s.scraped, s.settled+s.track.FirstWait()+s.track.Downtime(s.group, periods))
 	return s.scraped
 }

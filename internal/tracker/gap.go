@@ -50,10 +50,8 @@ func (t *Track) updateGap(s *Step, c *view.Component, change *Change) {
 	case since.Before(t.gap.since):
 		t.addCorrection(s, erased, view.Period{Since: since, Until: t.gap.since}, nil)
 	case since.After(t.gap.since) && s.lateHolder() != "": // its correction takes the work out of this period
-		if !t.gap.isFirstWait {
-			t.addPeriod(s, Gap, view.Period{Since: t.gap.since, Until: since}, new(t.gap.Story))
-		}
-		t.gap.isFirstWait, t.gap.Cause = false, "the term of "+s.lateHolder()+" ended"
+		t.addPeriod(s, Gap, view.Period{Since: t.gap.since, Until: since}, new(t.gap.Story)).isFirstWait = t.gap.isFirstWait
+		t.gap.Cause = "the term of " + s.lateHolder() + " ended"
 	}
 
 	isNews := t.gap.since.IsZero() || since.Before(t.gap.since)
@@ -77,7 +75,7 @@ func (s *Step) lateHolder() string {
 func newGap(s *Step, c *view.Component, since time.Time) *openGap {
 	d, isRevoke := s.Record.Event.Data.(*journal.Revoke)
 	needsConfirm := s.Group.Policy.Election == policy.Managed || feature.Availability.In(s.Rules)
-	hasNeverLed := c.Epoch == 0 || (needsConfirm && c.Intent == nil)
+	hasNeverLed := c.Epoch == 0 || (needsConfirm && c.Intent == nil && s.Group.LastLeader(c) == nil)
 	return &openGap{
 		Story:    Story{IsHandover: isRevoke && d.Decision != nil && !since.Before(s.Now)},
 		openedBy: s.Record.Sequence, isFirstWait: hasNeverLed && !c.FromObserver(),
@@ -141,10 +139,11 @@ func (t *Track) endGap(s *Step, c *view.Component, change *Change) {
 	// The projector stores a revoke and the next grant in one batch, with no time between them.
 	d, isGrant := s.Record.Event.Data.(*journal.Grant)
 	isSameBatch := isGrant && d.Decision != nil && gap.IsHandover && gap.openedBy == s.Record.Sequence-1
-	if gap.isFirstWait {
-		change.FirstWait = max(until.Sub(gap.since), 0)
-	} else if !isSameBatch && !until.Before(gap.since) {
-		change.Gap = t.addPeriod(s, Gap, view.Period{Since: gap.since, Until: until}, &gap.Story)
+	switch period := (view.Period{Since: gap.since, Until: until}); {
+	case gap.isFirstWait && until.After(gap.since):
+		t.addPeriod(s, Gap, period, &gap.Story).isFirstWait = true
+	case !gap.isFirstWait && !isSameBatch && !until.Before(gap.since):
+		change.Gap = t.addPeriod(s, Gap, period, &gap.Story)
 	}
 }
 
@@ -189,6 +188,10 @@ func (t *Track) gapCause(s *Step, c *view.Component, ended *Term) string {
 	switch {
 	case s.LateGap != nil:
 		return s.LateGap.Candidate + stoppedRenewing
+	case s.LateTerm != nil && s.LateTerm.Confirmed == 0:
+		return s.LateTerm.Candidate + notConfirmed
+	case s.LateTerm != nil:
+		return s.LateTerm.Candidate + lateTermOf(&s.LateTerm.LateSession).Ending.verb()
 	case ended != nil && (ended.Ending.IsBounded || ended.Ending.Cause().Name == "failed"):
 		return ended.Candidate + ended.Ending.verb()
 	case ended != nil:
@@ -205,7 +208,7 @@ func (t *Track) gapCause(s *Step, c *view.Component, ended *Term) string {
 	return "nobody led before"
 }
 
-const stoppedRenewing, steppedDown = " stopped renewing", " stepped down"
+const stoppedRenewing, steppedDown, notConfirmed = " stopped renewing", " stepped down", " had not confirmed yet"
 
 // whyIdle tells why the holder of the open term does not work.
 func (t *Track) whyIdle(g *view.Group, c *view.Component) string {
@@ -221,7 +224,7 @@ func (t *Track) whyIdle(g *view.Group, c *view.Component) string {
 	case c.Term.Confirmed && c.Term.Stopped != 0:
 		return " stopped working"
 	}
-	return " had not confirmed yet"
+	return notConfirmed
 }
 
 // verb returns the words after the holder's name that tell how a gap began.

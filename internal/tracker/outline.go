@@ -125,7 +125,11 @@ func (o *Outline) ending(end journal.Data, data func(sequence uint64) journal.Da
 // ConfirmedTerm is like [Outline.Term], and also sets ConfirmedAt, which takes two more records.
 func (o *Outline) ConfirmedTerm(find func(sequence uint64) *journal.Record) Term {
 	t := o.Term(find)
-	if grant, confirm := find(o.Epoch), find(o.Confirmed); confirm.Event.Data != nil && o.Late == nil {
+	switch grant, confirm := find(o.Epoch), find(o.Confirmed); {
+	case confirm.Event.Data == nil, o.Late != nil:
+	case o.Ended != 0 && o.Confirmed > o.Ended: // it has arrived after the term, and counts because it was sent within that
+		t.ConfirmedAt = later(t.Since, confirm.Event.Time.UTC())
+	default:
 		t.ConfirmedAt = confirmedAt(t.Since, statedIfLate(t.Since, grant), confirm)
 	}
 	return t

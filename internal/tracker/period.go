@@ -3,6 +3,7 @@ package tracker
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/leadership-journal/journald/view"
 )
@@ -29,6 +30,7 @@ type Period struct {
 
 	isOnlyObserved bool // the interruptions of its group hide it
 	isCorrection   bool // it replaces what was said of its time
+	isFirstWait    bool // a gap before the very first leader: no downtime, unless late reports show an earlier one
 }
 
 // addPeriod returns the new period, which is valid until the next one.
@@ -49,6 +51,23 @@ func (t *Track) addCorrection(s *Step, kind Kind, p view.Period, story *Story) *
 
 // All returns the corrected periods. The open one lasts until a time.
 func (t *Track) All(until int64, present Present) []Period {
+	return slices.DeleteFunc(t.corrected(until, present), func(p Period) bool { return p.isFirstWait })
+}
+
+// FirstWait returns how long the component has waited for its very first leader, once that wait is over.
+func (t *Track) FirstWait() time.Duration {
+	total := t.settledWait
+	if slices.ContainsFunc(t.Periods, func(p Period) bool { return p.isFirstWait }) {
+		for _, p := range t.corrected(math.MaxInt64, Present{}) {
+			if p.isFirstWait {
+				total += p.Length()
+			}
+		}
+	}
+	return total
+}
+
+func (t *Track) corrected(until int64, present Present) []Period {
 	all := make([]Period, 0, len(t.Periods)+2)
 	for _, p := range t.Periods {
 		if !p.isCorrection {
@@ -67,24 +86,21 @@ func (t *Track) All(until int64, present Present) []Period {
 	}
 	for _, p := range t.Periods {
 		if p.isCorrection {
-			all = overwrite(all, p)
+			all = overwrite(all, p, p.Since >= open.Since)
 		}
 	}
 	return all
 }
 
-// overwrite gives a correction its time among the periods.
-func overwrite(periods []Period, c Period) []Period {
+// overwrite gives a correction its time among the periods. The open gap keeps its start, so only a part of it may join it.
+func overwrite(periods []Period, c Period, isInOpen bool) []Period {
 	c.isCorrection = false
 	at := len(periods)
 	for i := len(periods) - 1; i >= 0 && periods[i].Until >= c.Since; i-- {
 		p := periods[i]
-		switch continues := p.Since == c.Until || (p.Since == c.Since && p.Until > c.Until); {
-		case c.Kind == Gap && p.Kind == Gap && continues && !p.IsOpen: // one outage, which began earlier than was known
-			c.Until, periods = p.Until, slices.Delete(periods, i, i+1)
-			if p.Story != nil && c.Story != nil {
-				c.Story = c.Story.withNext(p.Story.Next)
-			}
+		switch isOneOutage := c.Kind == Gap && p.Kind == Gap && (p.Since == c.Until || p.meets(c.Interval)); {
+		case isOneOutage && !c.IsOpen && (!p.IsOpen || isInOpen):
+			c, periods = c.joined(&p), slices.Delete(periods, i, i+1)
 		case p.Since < c.Until && (c.Kind != erased || p.Kind == Led):
 			periods = slices.Replace(periods, i, i+1, p.outside(&c)...)
 		}
@@ -98,6 +114,24 @@ func overwrite(periods []Period, c Period) []Period {
 	return slices.Insert(periods, at, c)
 }
 
+// joined returns the one outage that a correction forms with a gap which it overlaps or precedes.
+func (p Period) joined(gap *Period) Period {
+	last := p
+	if gap.Until >= p.Until {
+		last = *gap
+	}
+	if gap.Since < p.Since {
+		p = *gap
+	}
+	if p.Until, p.IsOpen = last.Until, last.IsOpen; p.IsOpen {
+		p.Sequence = 0
+	}
+	if p.Story != nil && last.Story != nil {
+		p.Story = p.Story.withNext(last.Story.Next)
+	}
+	return p
+}
+
 // outside returns the parts of a period before and after a correction.
 func (p Period) outside(c *Period) (parts []Period) {
 	if before := p; p.Since < c.Since {
@@ -108,7 +142,7 @@ func (p Period) outside(c *Period) (parts []Period) {
 		parts = append(parts, before)
 	}
 	if p.Until > c.Until {
-		p.Since = c.Until
+		p.Since, p.isFirstWait = c.Until, p.isFirstWait && c.Kind != Led
 		parts = append(parts, p)
 	}
 	return parts
@@ -128,11 +162,13 @@ func (t *Track) Settle() []Period {
 	if t.Unhealthy = nil; len(t.Periods) < 2*keptPeriods {
 		return nil
 	}
+	t.settledWait = t.FirstWait()
 	all := t.All(math.MaxInt64, Present{})
-	if last := all[len(all)-1]; last.IsOpen {
-		if all = all[:len(all)-1]; last.Kind == Led {
-			t.ledSince = last.Since
+	if n := len(all) - 1; n >= 0 && all[n].IsOpen {
+		if all[n].Kind == Led {
+			t.ledSince = all[n].Since
 		}
+		all = all[:n]
 	}
 	n := max(len(all)-keptPeriods, 0)
 	t.Periods = append(t.Periods[:0], all[n:]...)

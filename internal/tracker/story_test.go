@@ -57,6 +57,7 @@ func TestStories(t *testing.T) {
 
 // story follows the component web.
 type story struct {
+	firstWait time.Duration
 	*script.Journal
 	t                   *testing.T
 	track, older, group tracker.Track
@@ -127,8 +128,9 @@ func (s *story) note(change tracker.Change, c *view.Component) {
 	if change.Renamed {
 		s.printf("renamed to #%d %s", c.Epoch, c.Term.Candidate)
 	}
-	if change.FirstWait != 0 {
-		s.printf("first wait %s", change.FirstWait)
+	if wait := s.track.FirstWait(); wait != s.firstWait {
+		s.printf("first wait %s", wait)
+		s.firstWait = wait
 	}
 	if p := change.Gap; p != nil && s.track.Explains {
 		s.printf("%s%s%s", describePeriod(*p), when(p.Story.IsHandover, ", handover"), when(!p.Story.HasLostLeader, ", no loss seen"))
@@ -146,6 +148,9 @@ func (s *story) note(change tracker.Change, c *view.Component) {
 			continue
 		}
 		t.Until, t.Ending = k.Apply(t.Until, t.Ending)
+		if k.ConfirmedBy != 0 {
+			t.ConfirmedBy, t.ConfirmedAt = k.ConfirmedBy, k.ConfirmedAt
+		}
 		s.ended[k.Epoch] = t
 		s.printf("corrected %s", describeTerm(t))
 	}

@@ -76,8 +76,9 @@ type Track struct {
 
 	isOnlyObserved bool
 	ledSince       int64
-	beforeStep     int64       // the start of the period that was open at a step of the clock
-	lastUnhealthy  [2]Interval // as the view had them
+	beforeStep     int64         // the start of the period that was open at a step of the clock
+	settledWait    time.Duration // the part of [Track.FirstWait] that has left Periods
+	lastUnhealthy  [2]Interval   // as the view had them
 	gap            *openGap
 	open           openTerm
 }
@@ -99,9 +100,8 @@ type Change struct {
 	Began   bool  // it has opened one
 	Renamed bool  // the open term goes on under another epoch
 
-	Gap       *Period       // the downtime that it has ended, or has shown in the past
-	FirstWait time.Duration // the wait for the very first leader, which is no downtime once that has come
-	Unknown   *Unknown      // the unknown time that it has ended
+	Gap     *Period  // the downtime that it has ended, or has shown in the past
+	Unknown *Unknown // the unknown time that it has ended
 
 	Corrections []Correction
 }
@@ -111,6 +111,10 @@ type Correction struct {
 	Epoch uint64
 	Late  *Term        // set if the term itself is the news
 	Stop  journal.Data // set if that is the report of its stop, which the next grant had overtaken
+
+	// These are set if the news is its first confirmation.
+	ConfirmedBy uint64
+	ConfirmedAt time.Time
 
 	until time.Time
 	lapse *view.Vacancy
@@ -289,7 +293,9 @@ func (t *Track) correct(s *Step, c *view.Component, change *Change) {
 		}
 	}
 	if work := s.LateWork; work != nil {
-		t.addCorrection(s, Led, work.Period(), &Story{Next: work.Candidate})
+		change.Corrections = append(change.Corrections,
+			Correction{Epoch: work.Epoch, ConfirmedBy: s.Record.Sequence, ConfirmedAt: work.Period().Since})
+		t.addLateWork(s, work)
 	}
 	if s.LateTerm != nil {
 		t.addLateTerm(s, s.LateTerm, change)
@@ -309,10 +315,21 @@ func (t *Track) addLateTerm(s *Step, late *view.LateTerm, change *Change) {
 	}
 	change.Corrections = append(change.Corrections, Correction{Epoch: term.Epoch, Late: &term})
 
-	t.addCorrection(s, Led, late.Period(), &Story{Next: term.Candidate})
-	rest := view.Period{Since: term.Until, Until: late.NextSince}
-	if rest.Until.After(rest.Since) && (t.gap == nil || t.gap.since.After(rest.Since)) { // otherwise the open gap has it
-		t.addCorrection(s, Gap, rest, &Story{Cause: term.Candidate + term.Ending.verb(), Next: late.NextCandidate})
+	idle, cause := view.Period{Since: term.Since, Until: late.NextSince}, term.Candidate+notConfirmed
+	if late.Confirmed != 0 || !feature.Availability.In(s.Rules) { // under older rules a holder works from its grant
+		t.addLateWork(s, &late.Session)
+		idle.Since, cause = term.Until, term.Candidate+term.Ending.verb()
+	}
+	if idle.Until.After(idle.Since) {
+		t.addCorrection(s, Gap, idle, &Story{Cause: cause, Next: late.NextCandidate})
+	}
+}
+
+// addLateWork counts a past term as led.
+func (t *Track) addLateWork(s *Step, work *view.Session) {
+	t.addCorrection(s, Led, work.Period(), &Story{Next: work.Candidate})
+	if t.gap != nil {
+		t.gap.isFirstWait = false
 	}
 }
 

@@ -31,6 +31,15 @@ func newTerm(t *tracker.Term) term {
 	}
 }
 
+// newLateTerm returns a term that was reported after the later ones. The first of those has the policy at its end.
+func newLateTerm(from *tracker.Term, later []term) term {
+	t := newTerm(from)
+	if len(later) > 0 {
+		t.leaderlessAfter = later[0].leaderlessAfter
+	}
+	return t
+}
+
 // update takes the newest facts of a term that was open.
 func (t *term) update(from *tracker.Term, g *view.Group, c *view.Component) {
 	isRun := t.isRun || (c.IsJob() && from.ConfirmedBy != 0)
@@ -149,12 +158,14 @@ func (x *Index) correct(l *lane, c tracker.Correction) bool {
 	for i := range slices.Backward(l.terms) {
 		switch t := &l.terms[i]; {
 		case t.granted.sequence == c.Epoch && c.Late != nil:
-			*t = newTerm(c.Late)
+			*t = newLateTerm(c.Late, l.terms[i:])
+		case t.granted.sequence == c.Epoch && c.ConfirmedBy != 0:
+			t.confirmed = pointAt(c.ConfirmedBy, c.ConfirmedAt)
 		case t.granted.sequence == c.Epoch:
 			until, ending := c.Apply(t.ended.time(), t.ending.Value())
 			t.ended, t.ending = pointAt(t.ended.sequence, until), shortEnding(ending)
 		case c.Late != nil && t.granted.time().Before(c.Late.Since):
-			l.terms = slices.Insert(l.terms, i+1, newTerm(c.Late))
+			l.terms = slices.Insert(l.terms, i+1, newLateTerm(c.Late, l.terms[i+1:]))
 		default:
 			continue
 		}
@@ -162,7 +173,7 @@ func (x *Index) correct(l *lane, c tracker.Correction) bool {
 	}
 	isFirst := c.Late != nil && c.Late.Until.After(x.start.time())
 	if isFirst {
-		l.terms = slices.Insert(l.terms, 0, newTerm(c.Late))
+		l.terms = slices.Insert(l.terms, 0, newLateTerm(c.Late, l.terms))
 	}
 	return isFirst
 }

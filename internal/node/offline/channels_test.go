@@ -63,12 +63,16 @@ func TestChannelsAgree(t *testing.T) {
 		start := snapshot(t, records[:rapid.IntRange(1, len(records)).Draw(t, "restart")])
 		require.Equal(t, a, ask(t, open(t, inMemory, start), then), "after a restart")
 
-		a.compareTerms(t)
-		a.compareWhy(t, records)
-		a.comparePast(t, then)
-		a.compareDowntime(t, records)
-		a.compareMetrics(t, get(t, live, "/metrics"))
+		a.compare(t, live, records, then)
 	})
+}
+
+func (a *answers) compare(t test, j *Journal, records []journal.Record, then time.Time) {
+	a.compareTerms(t)
+	a.compareWhy(t, records)
+	a.comparePast(t, then)
+	a.compareDowntime(t, records)
+	a.compareMetrics(t, get(t, j, "/metrics"))
 }
 
 func open(t test, source Source, start *view.View) *Journal {
@@ -128,7 +132,7 @@ func describe(candidate string, since, until time.Time, cause *words.Cause) stri
 }
 
 // compareTerms holds the timeline and the report's causes against the history.
-func (a *answers) compareTerms(t *rapid.T) {
+func (a *answers) compareTerms(t test) {
 	var listed, drawn []string
 	causes, reported := map[string]int{}, map[string]int{}
 	for _, term := range a.History.Terms {
@@ -148,7 +152,7 @@ func (a *answers) compareTerms(t *rapid.T) {
 }
 
 // compareWhy checks the answer that notifications are made of, too.
-func (a *answers) compareWhy(t *rapid.T, records []journal.Record) {
+func (a *answers) compareWhy(t test, records []journal.Record) {
 	fold := why.NewFold("g", "c")
 	for i := range records {
 		fold.Add(&records[i])
@@ -187,7 +191,7 @@ func downSince(a *why.Answer) (since time.Time) {
 }
 
 // comparePast holds the answer about a past moment against the gaps and the terms.
-func (a *answers) comparePast(t *rapid.T, then time.Time) {
+func (a *answers) comparePast(t test, then time.Time) {
 	has := func(since, until time.Time) bool { return !since.After(then) && (until.IsZero() || until.After(then)) }
 	says, lane := a.WhyThen.Summary(), a.Timeline.Components[0]
 	gap := slices.IndexFunc(lane.Gaps, func(g api.TimelineGap) bool { return has(g.Since, g.Until) })
@@ -207,7 +211,7 @@ func (a *answers) comparePast(t *rapid.T, then time.Time) {
 }
 
 // compareDowntime holds replay and whatif against the report.
-func (a *answers) compareDowntime(t *rapid.T, records []journal.Record) {
+func (a *answers) compareDowntime(t test, records []journal.Record) {
 	var listed time.Duration
 	timeline := replay.NewTimeline(replay.Options{Hindsight: true, Kinds: []string{replay.Gap}, Emit: func(e *replay.Entry) error {
 		listed += time.Duration(e.Lasted)
@@ -234,7 +238,7 @@ func (a *answers) compareDowntime(t *rapid.T, records []journal.Record) {
 	}
 }
 
-func (a *answers) compareMetrics(t *rapid.T, text []byte) {
+func (a *answers) compareMetrics(t test, text []byte) {
 	value := func(series string) (n float64) {
 		if _, rest, found := strings.Cut(string(text), "\njournald_"+series); found {
 			_, err := fmt.Sscan(rest, &n)
@@ -248,7 +252,7 @@ func (a *answers) compareMetrics(t *rapid.T, text []byte) {
 		if term.Cause != nil && term.Cause.Name == "failed" && !term.IsLate {
 			failed++
 		}
-		if !term.ConfirmedAt.IsZero() && !term.IsLate {
+		if !term.ConfirmedAt.IsZero() {
 			firstWait = term.ConfirmedAt.Sub(a.History.Terms[len(a.History.Terms)-1].Since).Seconds()
 		}
 	}

@@ -3,6 +3,7 @@
 package offline
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -93,6 +94,88 @@ func TestTermThatIsReportedAfterItsSuccessor(t *testing.T) {
 	require.Equal(t, []any{"b", true, uint64(0), second(12), second(47)}, []any{b.Address, b.IsLate, b.Epoch, b.Since, b.Ended})
 	require.Equal(t, []any{5.0, 55.0, 1, "b", 3.0}, []any{a.figures().Downtime, a.figures().Led, a.figures().Failovers, a.Why.Previous, a.Why.Downtime})
 	require.Contains(t, a.WhyThen.Summary(), "b has led since 00:00:12")
+}
+
+func TestLateReportsCorrectTheDowntime(t *testing.T) {
+	const led = "grant a 0, confirm a 0, "
+	for name, c := range map[string]struct {
+		reports       string
+		led, downtime float64 // until second 100
+		says          string
+		then          int
+		saidThen      string
+	}{
+		"a late term without a confirmation is no work": {
+			led + "revoke a 10, grant c 50, confirm c 50, grant b 20", 60, 40, "Nobody led for 40 s.",
+			30, "Nobody has led since 00:00:10",
+		},
+		"it ends the work of the leader before": {
+			led + "grant c 50, confirm c 50, grant b 20, revoke b 30", 70, 30, "Nobody led for at least 30 s.",
+			60, "a stopped working at 00:00:20",
+		},
+		"it does not shorten the present downtime": {
+			led + "revoke a 10, grant c 50, grant b 20", 10, 90, "Nobody has led since 00:00:10",
+			60, "Nobody has led since 00:00:10",
+		},
+		"it lengthens the present downtime": {
+			led + "grant c 50, grant b 20", 20, 80, "Nobody has led since 00:00:20",
+			30, "Nobody has led since 00:00:20",
+		},
+		"it is no first leader": {
+			"grant a 0, revoke a 10, grant c 50, grant b 20, confirm c 90", 10, 0, "c has led since",
+			70, "Nobody has led since 00:00:00",
+		},
+		"the end of a late leader begins the present downtime": {
+			led + "revoke a 10, grant c 50, grant b 20, confirm b 20, revoke b 30", 20, 80, "Nobody has led since 00:00:30",
+			60, "Nobody has led since 00:00:30",
+		},
+		"a late leader has no successor": {
+			led + "revoke a 10, grant c 70, confirm c 70, grant b 20, confirm b 20, revoke b 30", 50, 50, "Nobody led for 40 s.",
+			40, "b stepped down at 00:00:30",
+		},
+		"the wait after a late first leader is downtime": {
+			"grant a 0, revoke a 10, grant c 40, revoke c 45, grant d 50, confirm d 50, grant b 20, confirm b 20, revoke b 30", 60, 20,
+			"Nobody led for 20 s.", 47, "Nobody has led since 00:00:30",
+		},
+		"so is that after a first leader whose confirmation is late": {
+			"grant a 0, revoke a 10, grant c 50, confirm c 50, confirm a 0", 60, 40, "Nobody led for 40 s.",
+			30, "Nobody has led since 00:00:10",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			records := reportedStory(t, c.reports).records
+			j := open(t, func(fn func([]journal.Record) error) error { return fn(records) }, nil)
+			a := ask(t, j, second(c.then))
+			require.Equal(t, []float64{c.led, c.downtime}, []float64{a.figures().Led, a.figures().Downtime})
+			require.Contains(t, a.Why.Summary(), c.says)
+			require.Contains(t, a.WhyThen.Summary(), c.saidThen)
+			a.compare(t, j, records, second(c.then))
+		})
+	}
+}
+
+// reportedStory takes reports of a kind, a candidate and the second at which it was sent. From the first one that is
+// out of order, they arrive at second 90. The story ends at second 100.
+func reportedStory(t *testing.T, reports string) *story {
+	s, stored := emptyStory(t), 0
+	for report := range strings.SplitSeq(reports, ", ") {
+		var kind, name string
+		var sent int
+		_, err := fmt.Sscan(report, &kind, &name, &sent)
+		require.NoError(t, err)
+		if sent < stored {
+			stored = 90
+		}
+		stored = max(stored, sent)
+		s.report(stored, sent, map[string]journal.Data{
+			"grant":   &journal.Grant{Candidate: name, Session: name, Lock: &journal.Lock{Kind: "lease", Revision: uint64(name[0])}},
+			"confirm": &journal.Confirm{Candidate: name, Session: name, Address: name, Attempt: 1},
+			"revoke":  &journal.Revoke{Session: name, Reason: "released"},
+		}[kind])
+	}
+	s.now = second(100)
+	s.takeOver()
+	return s
 }
 
 func TestLeaderThatIsLostBeforeItsAddressArrives(t *testing.T) {
