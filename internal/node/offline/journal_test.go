@@ -176,11 +176,15 @@ func (s *story) reportedTerm() {
 		}
 	}
 	report(&journal.Grant{Candidate: name, Session: name, Lock: &journal.Lock{Kind: "lease", Revision: uint64(s.serial)}})
-	if oneOf(s, true, true, false) {
+	confirmation, since := oneOf(s, "sent", "sent", "sent", "missing", "missing", "overtaken"), s.now
+	if confirmation == "sent" {
 		report(&journal.Confirm{Candidate: name, Session: name, Address: name, Attempt: 1})
 	}
 	for s.wait(); !isLate && len(s.late) > 0; s.late = s.late[1:] {
 		s.late[0]()
+	}
+	if confirmation == "overtaken" {
+		s.late = append(s.late, func() { s.confirm("candidate/"+name, name, name, since) })
 	}
 	if reason := oneOf(s, "", "shutdown", "failed: exit status 3"); reason != "" {
 		report(&journal.Release{Session: name, Reason: reason})
