@@ -26,15 +26,16 @@
 // Most topics have both halves of a rule: methods of recordApplier apply a record, and methods of decider propose one.
 //
 //	state         state, handover, view, snapshot, validate, hash, termindex, timestamp, parked, excerpt, dryrun, trail, verdictlog
-//	deciding      decide, ruletable, workqueue, batches, liveness
-//	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, earlyconfirm, lateterm, twoholders, conflict
+//	deciding      decide, ruletable, workqueue, batches, liveness, breaks
+//	terms         grant, terms, sessions, attempts, termorder, claims, packedclaim, rolerevisions, earlyconfirm, lateterm
+//	rivals        twoholders, conflict
 //	candidates    membership, absentqueue, fitness, obstacles, silence, departure, failures, failingterms
 //	elections     elections, outside, doubt, balance, jobs
-//	yields        yields, yieldlimit, sharedfault, safetransfer, standback, steering, forcedelection
+//	yields        yields, yieldlimit, sharedfault, safetransfer, standback, comeback, steering, forcedelection
 //	targets       push, observe, owner, guarded
 //	observers     observedlock, interruption, mutex, workload, causes
-//	availability  availability, wanted, gap, lapse, silentleader, restore, accounts, hindsight
-//	orders        orders, approvals, schedule, dropped, mute
+//	availability  availability, wanted, gap, lapse, silentleader, unvouched, restart, restore, accounts, hindsight
+//	orders        orders, approvals, schedule, withdrawal, dropped, mute
 //	retention     delist
 //	time          clock, redate, dates, reportedtime
 //	alerts        alerts and alert_*, which read all of the above, while those never read an alert

@@ -108,7 +108,7 @@ func wires(dir string) bool {
 // folders are the entries of internal from the bottom up. Each imports only those before it.
 func folders() []string {
 	return []string{
-		"lib", "tracker", "wire", "api", "access", "nats", "snapshot", "config", "observer", "sim", "scenario", "history",
+		"lib", "tracker", "wire", "api", "participant", "access", "nats", "snapshot", "config", "observer", "sim", "scenario", "history",
 		"backup", "service", "metrics", "server", "backends", "notify", "node", "testenv",
 	}
 }
