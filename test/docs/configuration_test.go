@@ -34,7 +34,7 @@ func TestGeneratedConfiguration(t *testing.T) {
 	require.NoError(t, yaml.Unmarshal(text, &r.descriptions))
 
 	const head = "\n## %s\n\n| key | type | default | meaning |\n|---|---|---|---|\n"
-	b := newReference("package config and test/docs/testdata/keys.yaml", keysIntroduction)
+	b := newReference("package internal/config and test/docs/testdata/keys.yaml", keysIntroduction)
 	fmt.Fprintf(b, head, "General")
 	var sections strings.Builder
 	defaults := reflect.ValueOf(config.Default())

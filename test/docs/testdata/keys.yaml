@@ -67,7 +67,7 @@ Archive.Region: The bucket's region.
 Policy.Optional: "The components that may be scaled to zero without an alert. Use `true` for all, or patterns such as `preview-*`."
 Observe.Sources: "The systems to observe, such as `kubernetes`. Setting any key of a system, such as `observe.etcd.prefix`, also turns on its observer."
 Retention.Keep: "How long records stay in the live journal, at least 10m. Without this key, no record is removed."
-Retention.DelistAfter: "How long departed candidates and ended elections stay in the lists, if retention is on. The minimum is 1h, and 0 means no limit."
+Retention.DelistAfter: "How long departed candidates and ended elections stay in the lists before retention delists them. The minimum is 1h, and 0 means no limit."
 OIDCAuth.NameClaim: "The claim with a person's name, which rules match as `oidc:NAME`. Unless it is set, an email needs `email_verified`."
 OIDCAuth.GroupsClaim: "The claim with a person's groups, which rules match as `oidc-group:NAME`."
 Lease.LockDelay: "How long the next election waits after a leader crashes or fails, so that the old leader's in-flight requests can finish."
