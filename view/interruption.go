@@ -78,7 +78,6 @@ func (f *recordApplier) applyObserverInterruption(d *journal.Watch) {
 	g.Interruptions = keepNewest(append(g.Interruptions, current), maxInterruptions)
 }
 
-
 // applyVacancy handles an observer's word that a component has no leader (rule FirstLook).
 func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
 	switch c, h := f.component, f.component.observedHandover(); {

@@ -320,8 +320,6 @@ func (g *Group) beginSilence(c *Component, since time.Time) {
 	}
 }
 
-
-
 // replaceSilentLeader opens the term of a grant. That shows that the silent leader has lost
 // its lock, so the unknown time becomes a gap with the grant as its bound (rule Downtime).
 func (f *recordApplier) replaceSilentLeader(d *journal.Grant, origin termOrigin) {
