@@ -30,6 +30,9 @@ type Liveness struct {
 	// Lapsed. If Since is zero, the maps are taken to be complete.
 	Since time.Time
 
+	// StartedAt is the start of the instance. Only readers get it, also on a standby, and no decision depends on it.
+	StartedAt time.Time
+
 	// Stale has the silent candidates: those without a heartbeat, join, health
 	// report or grant for the policy's staleAfter. The value is the time of
 	// the last one.

@@ -35,7 +35,7 @@ func (c *Component) MayHaveLostConfirm() bool {
 
 // AwaitsLostLeader reports whether a leader that the backup lacks still has time to report.
 func (g *Group) AwaitsLostLeader(c *Component, now time.Time, live *Liveness) bool {
-	return c.IsFromBackup() && now.Sub(live.Since) < time.Duration(g.Policy.Health.StaleAfter)
+	return c.IsFromBackup() && now.Sub(live.StartedAt) < time.Duration(g.Policy.Health.StaleAfter)
 }
 
 // LeavesTermToSuccessor reports whether the holder of the backup's term should not report that it has ended in the lost time.
