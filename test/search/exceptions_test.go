@@ -35,7 +35,7 @@ func (j *judge) excuseReturn(t, newer *term) exception {
 	}
 	isNews := t.firstGrantStored > newer.lastGrantStored
 	switch {
-	case t.isClaimedAfterItsEnd && (isNews || !newer.isReported()):
+	case t.isClaimedAfterItsEnd && (isNews || !newer.isReported() || (t.revision != nil && t.store < newer.store)):
 		return unnoticedLoss
 	case isNews && t.revision == nil && t.lastClaimArrived < newer.lastGrantStored:
 		return concurrentClaims
@@ -64,7 +64,8 @@ func (t *term) isReported() bool {
 // timeToShow returns the time within which the target must show a holder.
 func (j *judge) timeToShow(t *term) time.Duration {
 	for _, other := range j.terms {
-		if other.lock == t.lock && other.store < t.store && j.mayPrevail(other, t) {
+		isRefusalLost := j.isNewJournal && j.route.sendsGrants // the holder's pauses between its grants have grown meanwhile
+		if other.lock == t.lock && other.store < t.store && (isRefusalLost || j.mayPrevail(other, t)) {
 			if time.Since(later(t.since, j.allCalmFrom())) > showWithin {
 				j.except(formerStore)
 			}

@@ -215,11 +215,11 @@ func (j *judge) checkPages() {
 		grace = j.staleAfter + 10*second // one restart begins the wait anew, and all further ones add ten seconds
 	}
 	for _, l := range j.locks {
-		isPaged := j.isPaged(l)
+		isPaged, believedAfter := j.isPaged(l), time.Duration(l.store)*10*second // after a rebuild, neither has the term at first
 		switch {
 		case l.unpagedFor > j.staleAfter+2*reportEvery+grace:
 			j.fail("nobody has led %s while journald has run for %s, and no critical alert says so", l.component, l.unpagedFor.Round(second))
-		case l.claimedTwiceFor > twoHoldersPageWithin+grace && !slices.Contains(j.exceptions, rebuiltRole): // then NoLeader names them
+		case l.claimedTwiceFor > twoHoldersPageWithin+grace+believedAfter && !slices.Contains(j.exceptions, rebuiltRole): // then NoLeader names them
 			j.fail("two replicas have claimed %s for %s, and no critical alert says so", l.component, l.claimedTwiceFor.Round(second))
 		case l.wasPaged && !isPaged && j.hasLateRelease(l):
 			j.except(lateRelease)
