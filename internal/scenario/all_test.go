@@ -62,7 +62,7 @@ func TestScenariosFollowTheRules(t *testing.T) {
 }
 
 // isModeled reports whether the model covers a scenario. It knows no observed
-// systems, jobs, late or repeated events and frozen instances.
+// systems, jobs, late or repeated events, frozen instances and locks outside a managed election.
 func isModeled(s *Scenario) bool {
 	observes := slices.ContainsFunc(s.targets(), func(t journal.Target) bool { return t.Observe || t.Guarded })
 	return !observes && !slices.ContainsFunc(s.steps, func(step step) bool {
@@ -71,6 +71,7 @@ func isModeled(s *Scenario) bool {
 		isJob := bytes.Contains(step.value, []byte(`"job":`)) || bytes.Contains(step.value, []byte(`"defers":`))
 		isAgent := bytes.Contains(step.value, []byte(`"leadership-journal.io/agent":`))
 		isStall := step.verb == "projector" && scalar(step.value) == "stall"
-		return isObserved || isJob || isLate || isAgent || isStall || step.verb == "redeliver"
+		isMove := step.verb == "policy" && bytes.Contains(step.value, []byte(`"election":"managed"`))
+		return isObserved || isMove || isJob || isLate || isAgent || isStall || step.verb == "redeliver"
 	})
 }
