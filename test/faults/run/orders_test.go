@@ -20,7 +20,7 @@ import (
 func (u user) pair(group string) (a, b *process) {
 	a = u.start("run "+group+"/job --name a -- sh -c", worker).says("works")
 	b = u.start("run "+group+"/job --name b -- sh -c", worker)
-	u.await("get candidates -o name "+group, "/b")
+	u.await("describe "+group+"/job -o json", `"b"`) // which the last release answers too
 	return a, b
 }
 

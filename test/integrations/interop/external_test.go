@@ -125,20 +125,25 @@ func newElection(t *testing.T) *election {
 	e.latch = "/" + e.name + "/druid/overlord/_OVERLORD"
 	e.hooks = httptest.NewServer(http.HandlerFunc(e.hook))
 	t.Cleanup(e.hooks.Close)
-	e.args = []string{"--data", t.TempDir(),
-		"--zookeeper", strings.Join(zookeeper.Servers(t), ","), "--config", e.file("journald.yaml",
+	return e
+}
+
+// configure sets journald's arguments. Only an external NATS server has a sync setting to vouch for.
+func (e *election) configure(hasExternalNATS bool) {
+	e.args = []string{"--data", e.t.TempDir(),
+		"--zookeeper", strings.Join(zookeeper.Servers(e.t), ","), "--config", e.file("journald.yaml",
 			fmt.Sprintf(`
-nats: {maxBytes: 64MiB, assumeSync: true}
+nats: {maxBytes: 64MiB, assumeSync: %t}
 groups:
 - name: %s
   policy: {health: {period: %s, failureThreshold: %d, staleAfter: 2s, holdDown: 500ms}}
   targets: [{name: druid, kind: zk, layout: latch, path: %s, components: [overlord], observe: true}]
-`, e.name, period, threshold, e.latch))}
-	return e
+`, hasExternalNATS, e.name, period, threshold, e.latch))}
 }
 
 // useEmbeddedNATS stores the journal in journald. Agents connect over HTTP.
 func (e *election) useEmbeddedNATS() {
+	e.configure(false)
 	e.args = append(e.args, "--listen", testenv.FreeAddresses(e.t, 1)[0])
 	e.server = bin.Start(e.t, e.args...)
 	e.journal = e.server.URL()
@@ -148,6 +153,7 @@ func (e *election) useEmbeddedNATS() {
 
 // useExternalNATS stores the journal in a NATS server, which agents connect to.
 func (e *election) useExternalNATS() {
+	e.configure(true)
 	nats := natsenv.NewProcesses(e.t, 1)
 	e.journal = nats.URL()
 	e.server = bin.Start(e.t, append(e.args, "--nats-url", e.journal)...)
