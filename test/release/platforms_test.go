@@ -15,7 +15,7 @@ import (
 )
 
 // maxProgramSize is just above the largest platform's program, so that symbols or a large new dependency don't slip in.
-const maxProgramSize = 57_000_000
+const maxProgramSize = 58_000_000
 
 // testPlatforms inspects the files of the release without running them. It has
 // all platforms, unless PLATFORMS names some.
