@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -43,7 +44,7 @@ func (w *rightOfWay) whenClear() <-chan struct{} {
 
 const (
 	// giveWayEvery is the number of bytes that a read takes between two looks at the right of way.
-	giveWayEvery = 64 << 10
+	giveWayEvery = 16 << 10
 	// maxGivingWay is the longest that it waits at once.
 	maxGivingWay = 100 * time.Millisecond
 )
@@ -62,6 +63,7 @@ func (c *courtesy) giveWay(ctx context.Context, bytes int) {
 		return
 	}
 	c.bytes = 0
+	runtime.Gosched() // an event takes the right of way only once its handler runs
 	cleared := c.way.whenClear()
 	if cleared == nil {
 		return

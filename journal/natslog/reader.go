@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -99,7 +100,9 @@ func (r *reader) subscribe(conn *nats.Conn) (inbox string, stop func(), err erro
 // handle decodes a message. It sends the batch on if that is full, or if no
 // other message has arrived.
 func (r *reader) handle(m *nats.Msg) {
-	r.messagesReceived.Add(1)
+	if n := r.messagesReceived.Add(1); r.isSparing && n%sparingStride == 0 {
+		runtime.Gosched()
+	}
 	waiting := r.waitingMessages()
 	defer r.endIfWindowUsed(waiting)
 

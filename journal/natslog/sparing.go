@@ -21,6 +21,10 @@ func (l SparingLog) Follow(ctx context.Context, from uint64, fn func([]journal.R
 	return l.follow(ctx, from, &follower{log: l.Log, onRecords: fn, isSparing: true})
 }
 
+// sparingStride is the number of messages after which a sparing reader lets other goroutines
+// run. It would otherwise keep a processor for Go's whole time slice of 10 ms, while appends wait.
+const sparingStride = 32
+
 // errWindowUsed ends the consumer of a sparing reader. It is no failure.
 var errWindowUsed = errors.New("the consumer has sent its first window")
 
