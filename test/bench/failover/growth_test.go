@@ -83,7 +83,10 @@ func BenchmarkTakeover(b *testing.B) {
 	takeOver := func(components int) (shown, backlog time.Duration) {
 		_, url := natsenv.Server(b, func(o *server.Options) { o.JetStreamMaxStore = 16 << 30 })
 		run := func(name string) *journald.Process {
-			return bin.Start(b, append(serveArgs(b, "nats: {maxBytes: 4GiB, assumeSync: true}"), "--nats-url", url, "--instance", name)...)
+			p := bin.Launch(b, append(serveArgs(b, "nats: {maxBytes: 4GiB, assumeSync: true}"), "--nats-url", url, "--instance", name)...)
+			patiently.Until(b, "it has loaded its snapshot", func() bool { return strings.Contains(p.Output(), "journald listens") })
+			p.AwaitListening()
+			return p
 		}
 		acting := run("a")
 		lead(b, acting, components)
