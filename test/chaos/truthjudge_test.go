@@ -449,6 +449,10 @@ func (t *trial) compareReport(report *api.Report, before counts) {
 
 	var downtime, longest, hidden time.Duration
 	for _, gap := range t.gaps {
+		// Consul does not tell when a holder died, so the log's downtime may be far longer.
+		if gap.AtLeast && t.whole.has(gap.Since) && got.Unmeasured == 0 {
+			t.w.failf("%s: the gap %s may have begun earlier, and the report gives its downtime as exact", t.election, gap.span())
+		}
 		length := gap.span().overlap(t.whole)
 		downtime, longest = downtime+length, max(longest, length)
 		for _, n := range t.unobserved {

@@ -46,8 +46,9 @@ func (t *trial) comparePages() {
 
 // mayBeSilent reports whether nobody had worked for staleAfter at that time. The last heartbeat may be
 // a second older than the work, and both it and the successor's report may have to wait for journald.
+// An open page also outlasts the short terms of a crash loop.
 func (e *election) mayBeSilent(at span) bool {
-	return slices.ContainsFunc(e.outages(), func(outage span) bool {
+	return slices.ContainsFunc(e.alarming, func(outage span) bool {
 		late := alertWithin + e.w.stalled(outage)
 		if e.w.journald.wasAway(moment(outage.to)) {
 			late += findsWithin
