@@ -39,6 +39,10 @@ type Position struct {
 	// HasFound is set if the source has ever found an election.
 	HasFound bool `json:"hasFound,omitzero"`
 
+	// IsCutOff is set if the backend has failed or fallen silent after At. The leaders may have
+	// lost it too, so that time is unknown even if the backend returns without a change.
+	IsCutOff bool `json:"isCutOff,omitzero"`
+
 	// UnknownWorkloads has elections in Kubernetes whose workload the source can't find.
 	UnknownWorkloads []Key `json:"unknownWorkloads,omitempty"`
 

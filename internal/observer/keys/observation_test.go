@@ -3,6 +3,7 @@ package keys_test
 import (
 	"context"
 	"log/slog"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -62,6 +63,59 @@ func TestUnchangedKeyProvesNoRenewal(t *testing.T) {
 				g := v.Group("store")
 				require.WithinDuration(t, renewed, g.Components["lock"].LeaderlessSince, observer.SaveInterval)
 				require.Len(t, g.UnobservedPeriods(g.Components["lock"]), wantUnknown)
+			})
+		})
+	}
+}
+
+// absentStore is a [oneLock] that is away for a time, in which it refuses connections or does not answer.
+type absentStore struct {
+	oneLock
+	away    view.Period
+	refuses bool
+}
+
+func (s *absentStore) Watch(ctx context.Context, revision string, report func(*keys.Report) error) error {
+	return s.oneLock.Watch(ctx, revision, func(r *keys.Report) error {
+		switch now := time.Now(); {
+		case now.Before(s.away.Since) || now.After(s.away.Until):
+			return report(r)
+		case s.refuses:
+			return syscall.ECONNREFUSED
+		}
+		return nil
+	})
+}
+
+// The holder may have stopped when it lost its store, and the store gives its session the full time again.
+func TestOutageOfTheStoreStaysUnknownAcrossARestart(t *testing.T) {
+	for name, c := range map[string]struct {
+		refuses bool
+		seenFor time.Duration
+	}{
+		"refuses":                {true, 600 * time.Millisecond},
+		"is silent":              {false, 8 * time.Second},
+		"was back before a stop": {true, 40 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				j, since := observertest.InMemory(t), time.Now().Add(2*time.Minute+500*time.Millisecond)
+				s := &absentStore{away: view.Period{Since: since, Until: since.Add(30 * time.Second)}, refuses: c.refuses}
+				source := &keys.Source{Title: "store", Store: s, Layout: s, Logger: slog.New(slog.DiscardHandler)}
+				stop := j.Run(source)
+				sleep.For(t.Context(), time.Until(since.Add(c.seenFor)))
+				stop()
+				sleep.For(t.Context(), time.Minute)
+				j.Run(source)
+				sleep.For(t.Context(), time.Minute)
+
+				j.Read(func(v *view.View) {
+					g := v.Group("store")
+					unknown := g.UnobservedPeriods(g.Components["lock"])
+					require.Len(t, unknown, 1)
+					require.WithinDuration(t, since, unknown[0].Since, keys.ReportInterval)
+					require.False(t, unknown[0].Until.Before(s.away.Until))
+				})
 			})
 		})
 	}
