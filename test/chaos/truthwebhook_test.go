@@ -17,7 +17,8 @@ import (
 const (
 	groupWait = 100 * time.Millisecond
 	// deliveredWithin is the time from a record to its message, which waits ten times groupWait at most.
-	deliveredWithin = 10*groupWait + tolerance
+	// Before that it may queue behind a change of the leader that waits for the old leader's report.
+	deliveredWithin = 10*groupWait + 2500*time.Millisecond + tolerance
 )
 
 // webhook is the receiver of journald's notifications.
