@@ -50,6 +50,17 @@ func TestOnlyAFirstStartOnLoopbackHasSmallEpochs(t *testing.T) {
 	require.True(t, skips(both, both, addresses[0]), "a note in the data directory would be lost with it")
 }
 
+func TestReportFromASkippedSequence(t *testing.T) {
+	t.Parallel()
+	s := serveAs(t, "", time.Millisecond, "--data", t.TempDir(), "--listen", testenv.FreeAddresses(t, 1)[0])
+	require.Greater(t, s.grant("S"), uint64(journal.MinRestored))
+	began := s.must("get", "events", "--limit", "1", "-o", "jsonpath={[0].time}")
+	require.Contains(t, s.run("report", "--from", "seq:1").err, "From "+strings.TrimSpace(began))
+	refused := s.run("report", "--to", "seq:20")
+	require.Equal(t, cli.ExitUsage, refused.code)
+	require.Contains(t, refused.err, "is a sequence that the journal has skipped")
+}
+
 func TestSuccessorHasItsWholeHistory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -145,5 +145,13 @@ func (s *Server) timeOf(ctx context.Context, parameter string, p replay.Position
 		return time.Time{}, api.BadQuery(parameter, "is after the newest record")
 	}
 	found, err := s.service.ReadRecordsBySequence(ctx, []uint64{p.Sequence})
-	return found[p.Sequence].Time.UTC(), err
+	for _, r := range found { // the next record, if a new or restored journal has skipped the sequence
+		if r.Sequence == p.Sequence || parameter == "from" {
+			return r.Time.UTC(), err
+		}
+	}
+	if err == nil {
+		err = api.BadQuery(parameter, "is a sequence that the journal has skipped")
+	}
+	return time.Time{}, err
 }
