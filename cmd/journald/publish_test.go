@@ -20,6 +20,7 @@ func TestInvalidFormatStoresNothing(t *testing.T) {
 		require.Contains(t, r.err, "-o xml", command)
 		require.Empty(t, s.must("get", "events", "--kind", "pause", "-o", "name"), command)
 	}
+	require.Contains(t, s.run("publish", "pause", "demo", "reason=x", "--wait", "done").err, "--wait done is not one of")
 }
 
 func TestPublishWarnsOfAnotherKindOfLock(t *testing.T) {

@@ -35,4 +35,6 @@ func TestWhatifInvalidPolicy(t *testing.T) {
 	}
 	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "whatif", "--file", file).code)
 	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "whatif", "--policy", "nowhere.yaml", "--file", file).code)
+	valid := otherPolicy(t, "confirmWithin: 1s\n")
+	require.Equal(t, cli.ExitUsage, call(t.Context(), "", nil, "whatif", "shop/web", "--policy", valid, "--file", file).code)
 }

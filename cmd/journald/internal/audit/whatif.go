@@ -64,6 +64,9 @@ func (w *whatifCommand) run(ctx context.Context, group string) error {
 	if err := cli.CheckFormat(w.format, cli.StreamFormats()...); err != nil {
 		return err
 	}
+	if group, component, _ := strings.Cut(group, "/"); component != "" {
+		return cli.UsageError(fmt.Errorf("whatif needs a group: the outcome for %s depends on all of %s", component, group))
+	}
 	if w.policy == "" {
 		return cli.UsageError(errors.New(
 			"--policy FILE is missing; `journald config example` has all keys of a policy"))

@@ -106,6 +106,9 @@ func (p *Publisher) addDefaults(kind string, event map[string]any) {
 
 // Post sends events, and reads the response.
 func (p *Publisher) Post(ctx context.Context, contentType string, body []byte, into any) error {
+	if p.Wait != "applied" && p.Wait != "published" && p.Wait != waitStored {
+		return UsageError(fmt.Errorf("--wait %s is not one of applied, published, stored", Printable(p.Wait)))
+	}
 	body, err := p.signEvents(ctx, body)
 	if err != nil {
 		return err
