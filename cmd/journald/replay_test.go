@@ -310,11 +310,14 @@ func TestReplayServer(t *testing.T) {
 func TestReplayFromBeyondTheEnd(t *testing.T) {
 	t.Parallel()
 	s := serve(t, "--data", t.TempDir())
-	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1", "--wait", "applied")
+	s.must("publish", "grant", "demo/web", "candidate=web-1", "session=S1")
+	s.must("publish", "confirm", "demo/web", "candidate=web-1", "session=S1", "address=http://web-1")
 	for _, args := range [][]string{{}, {"demo"}, {"--gaps"}, {"-o", "json"}, {"--file", exportScenario(t, lostOnce)}} {
-		r := s.run(append([]string{"replay", "--from", "seq:999999"}, args...)...)
-		require.Equal(t, []any{cli.ExitUnknown, ""}, []any{r.code, r.out}, args)
-		require.Contains(t, r.err, "the journal has no records of this time")
+		for _, from := range []string{"seq:999999", "2200-01"} {
+			r := s.run(append([]string{"replay", "--from", from}, args...)...)
+			require.Equal(t, []any{cli.ExitUnknown, ""}, []any{r.code, r.out}, "%s %s", from, args)
+			require.Contains(t, r.err, "the journal has no records of this time")
+		}
 	}
 }
 

@@ -124,7 +124,7 @@ func (p *replayCommand) run(ctx context.Context, args []string) error {
 
 	// Without records, "no gaps" would be a false all-clear.
 	rangeIsCovered := p.hasRecords && summary.From.Before(summary.To)
-	if (p.gaps && !rangeIsCovered) || (o.From.Sequence != 0 && summary.Records == 0) {
+	if (p.gaps && !rangeIsCovered) || (o.From.Sequence != 0 && summary.Records == 0) || o.From.Time.After(summary.To) {
 		return &cli.ExitError{Code: cli.ExitUnknown, Err: errors.New("the journal has no records of this time, so its leaders are unknown")}
 	}
 

@@ -73,6 +73,9 @@ func (g *getCommand) readEvents(
 	ctx context.Context, group, component string, fn func([]api.Record) error,
 ) error {
 	const pageSize = 1000
+	if _, _, err := cli.ParseRange(&g.from, &g.to, time.Now()); err != nil {
+		return err
+	}
 	query := cli.FilterQuery(group, component, g.kind)
 	for key, value := range map[string]string{"from": g.from.Position, "to": g.to.Position} {
 		if value != "" {

@@ -105,7 +105,7 @@ func (g *getCommand) listTerms(ctx context.Context, group, component string) (*c
 	if g.format != "wide" {
 		shortenHolders(l, columnIndex(l, "HOLDER"))
 	}
-	l.EmptyText = "The journal has no terms. " +
+	l.EmptyText = "No term was found. " +
 		"`journald get events --kind watch` lists the leaders that targets showed."
 	if g.from.Text+g.to.Text != "" {
 		l.EmptyText = "The journal has no terms in that range."
@@ -222,7 +222,12 @@ func (g *getCommand) readTerms(ctx context.Context, group, component string) (al
 	if err != nil {
 		return nil, nil, err
 	}
-	isOlder := func(t api.Term) bool { return t.EndSequence != 0 && from.Before(t.EndSequence, t.Ended) }
+	isOlder := func(t api.Term) bool {
+		if t.EndSequence == 0 { // an open term may end before a range that is yet to come
+			return from.Time.After(time.Now()) && from.Time.After(t.Since)
+		}
+		return from.Before(t.EndSequence, t.Ended)
+	}
 	isNewer := func(t api.Term) bool { return to.After(cmp.Or(t.Epoch, t.EndSequence), t.Since) } // a late term has no epoch
 	cursor := ""
 	for {
