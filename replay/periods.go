@@ -98,7 +98,9 @@ func (t *Timeline) reportLastPeriods(state *componentState, at time.Time) {
 	end := tracker.Nanos(at)
 	periods := state.track.All(math.MaxInt64, tracker.Present{})
 	t.addPeriods(state, periods, end)
-	state.isLed = slices.ContainsFunc(periods, func(p tracker.Period) bool { return p.Kind == tracker.Led && p.Since <= end && end < p.Until })
+	for p := range t.window(state, end+1).Known(periods...) {
+		state.isLed = state.isLed || (p.Kind == tracker.Led && p.Since <= end && end < p.Until)
+	}
 
 	f := state.figures
 	state.Led, state.Gaps, state.Leaderless = policy.Duration(f.Led), f.Outages, policy.Duration(f.Downtime)
