@@ -68,6 +68,10 @@ func sickens(pause time.Duration, name string) act {
 	return act{pause, "The disk of " + name + " fills up", func(w *world) { w.sicken(w.node(name), true) }}
 }
 
+func recovers(pause time.Duration, name string) act {
+	return act{pause, "The disk of " + name + " is cleared", func(w *world) { w.sicken(w.node(name), false) }}
+}
+
 func isForgotten(pause time.Duration, component string) act {
 	return act{pause, "An operator runs forget " + component, func(w *world) { w.forget(w.lock(component)) }}
 }

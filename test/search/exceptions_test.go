@@ -33,9 +33,9 @@ func (j *judge) excuseReturn(t, newer *term) exception {
 	if t.isManaged || newer.isManaged || (t.revision != nil && t.store == newer.store && !isLost && !hasDeferred) {
 		return ""
 	}
-	isNews := t.firstGrantStored > newer.lastGrantStored
+	isNews, goesByTime := t.firstGrantStored > newer.lastGrantStored, t.revision == nil && j.route.sendsGrants
 	switch {
-	case t.isClaimedAfterItsEnd && (isNews || !newer.isReported() || (t.revision != nil && t.store < newer.store)):
+	case t.isClaimedAfterItsEnd && (isNews || goesByTime || !newer.isReported() || (t.revision != nil && t.store < newer.store)):
 		return unnoticedLoss
 	case isNews && t.revision == nil && t.lastClaimArrived < newer.lastGrantStored:
 		return concurrentClaims

@@ -254,6 +254,30 @@ func deletedObject(w *world) []fault {
 	})}
 }
 
+// lostWrite times out before it has reached the backend.
+func lostWrite(w *world) []fault {
+	fits := func(_, due *step) bool { return due.kind == writing && !w.losesWrite }
+	return []fault{newFault("lose-write", "the next write to the target is lost", fits, func(*step) {
+		w.note("target", "loses a write", 0)
+		w.losesWrite = true
+	})}
+}
+
+// failingBackend fails all writes for a time, while its watch goes on.
+func failingBackend(d time.Duration) faultKind {
+	return func(w *world) []fault {
+		var until time.Time
+		fits := func(last, _ *step) bool { return last == nil && time.Now().After(until) }
+		return []fault{newFault("fail-backend", fmt.Sprint("the target's backend fails all writes for ", d), fits, func(*step) {
+			w.note("target", "fails", 0)
+			w.disturbFor(d)
+			until = time.Now().Add(d)
+			w.target.Refuse(errors.New("the backend is unavailable"))
+			w.soon(d, "the target's backend works again", func() { w.target.Refuse(nil) })
+		})}
+	}
+}
+
 // Operators' commands are checked against the view, so they are tried after each of its changes.
 
 // slow makes the append that follows a command, or a change of the target, wait until nothing else can happen.

@@ -142,7 +142,9 @@ func (t gatedTarget) Push(ctx context.Context, doc *projector.Document) (receipt
 	}
 	w := t.world
 	write := func() {
-		if receipt, err = t.Target.Push(w.ctx, doc); receipt.Wrote {
+		if w.losesWrite {
+			w.losesWrite, err = false, projector.ErrUnknownOutcome
+		} else if receipt, err = t.Target.Push(w.ctx, doc); receipt.Wrote {
 			w.targetChanged(t.instance)
 		}
 	}

@@ -59,7 +59,7 @@ type lock struct {
 
 	revision uint64
 	store    int
-	yields   int // of unhealthy holders, after which another replica has had its chance
+	yields   []time.Time // of unhealthy holders, after which another replica has had its chance
 
 	sickPreemption time.Time // the last one
 	record
@@ -89,7 +89,7 @@ func (l *lock) holder() *term {
 func (l *lock) begin(t *term) {
 	waited := time.Since(l.freeSince) >= l.leaderlessAfter-reportEvery
 	if l.last != nil && l.last.hasEndedSick && (l.last.replica.node != t.replica.node || waited) {
-		l.yields++
+		l.yields = append(l.yields, time.Now())
 	}
 	if t.replica.node.preempts && t.replica.node.isSick.Load() {
 		l.sickPreemption = time.Now()

@@ -2,6 +2,7 @@ package search
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -158,6 +159,7 @@ func (j *judge) receive(r *journal.Record) {
 	case *journal.Forget:
 		if r.Event.Component != "" {
 			j.lock(r.Event.Component).isDropped = true
+			maps.DeleteFunc(j.pages, func(p page, _ bool) bool { return p.component == r.Event.Component })
 		}
 	}
 }

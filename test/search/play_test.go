@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -85,9 +86,12 @@ func play(ctx context.Context, s *setting, schedule []deviation, v *visited, n *
 	return o
 }
 
+// maxRoundSteps is many times what any round needs.
+const maxRoundSteps = 5000
+
 // playRound takes steps until time must pass or a promise is broken, and returns the deviations that are left.
 func (w *world) playRound(schedule []deviation) ([]deviation, error) {
-	for {
+	for range maxRoundSteps {
 		due, hasRival := w.next()
 		if err := w.judge.checkStep(); err != nil || due == nil {
 			return schedule, err
@@ -111,6 +115,7 @@ func (w *world) playRound(schedule []deviation) ([]deviation, error) {
 		w.round.last, w.round.steps = due, checksum(w.round.steps, due)
 		w.round.firstStep = cmp.Or(w.round.firstStep, w.round.steps)
 	}
+	return schedule, errors.New("journald and the replicas keep each other busy without end")
 }
 
 // deviate goes on after a misfit, since a bug that lets two goroutines race is likely to break a promise too.

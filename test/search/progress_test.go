@@ -86,7 +86,7 @@ func (j *judge) lackOfHolder(t *term) (what string, limit time.Duration) {
 	isEligible := func(n *node) bool { return !n.isSick.Load() && !n.isExcluded && j.mayLead(n) }
 	canYield := l.hasReplica(isEligible) && !j.route.takesNoOrders && (t.isManaged || time.Duration(n.stopDelay.Load()) != forever)
 	switch isSick := n.isSick.Load(); {
-	case isSick && canYield && l.yields < j.policy.Health.MaxYields:
+	case isSick && canYield && j.isBelowMaxYields(l):
 		return fmt.Sprintf("the unhealthy %s has not yielded %s to a healthy standby", n.name, l.component), j.yieldWithin()
 	case isSick && !j.isPaged(l):
 		return fmt.Sprintf("the unhealthy %s has led %s without a critical alert", n.name, l.component), j.yieldWithin()
@@ -96,6 +96,11 @@ func (j *judge) lackOfHolder(t *term) (what string, limit time.Duration) {
 		return fmt.Sprintf("a critical alert has stayed open, although the healthy %s leads %s", n.name, l.component), 2 * time.Minute
 	}
 	return "", 0
+}
+
+func (j *judge) isBelowMaxYields(l *lock) bool {
+	oldest := len(l.yields) - j.policy.Health.MaxYields
+	return oldest < 0 || time.Since(l.yields[oldest]) > time.Duration(j.policy.Health.Window)
 }
 
 func (j *judge) followsPolicy(r *replica) bool {

@@ -38,7 +38,8 @@ func (p *publisher) won(t *term) {
 	p.publish(t, grant, &journal.Confirm{Session: t.session, Candidate: p.name, Address: p.name + ":80", Attempt: 1})
 	if p.repeats {
 		isVoid := func() bool { return p.believes[t.lock] != t }
-		p.world.after(2*reportEvery, &step{actor: &p.process, isVoid: isVoid, run: func() { p.won(t) }})
+		text := p.name + " repeats its grant" // in a step, so that a successor's grant never has the same time
+		p.world.after(2*reportEvery, &step{kind: locking, text: text, actor: &p.process, isVoid: isVoid, run: func() { p.won(t) }})
 	}
 }
 

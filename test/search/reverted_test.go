@@ -48,6 +48,10 @@ func TestSearchCanFail(t *testing.T) {
 			"\treturn t.notes().Former\n", "\treturn nil\n", "events/death", "an all-clear has come",
 		},
 		{
+			"a write with an unknown outcome is not repeated", "view/push.go",
+			"Unclear)\n\t\tt.Due = true", "Unclear)\n\t\tt.Due = false", "managed/backend", "the target has not shown",
+		},
+		{
 			"a new journal elects at once", "view/elections.go",
 			" || d.awaitsPredecessor()", "", "managed/leases", "at once",
 		},

@@ -47,6 +47,7 @@ type world struct {
 	heartbeats *sim.Heartbeats
 	target     sim.Target
 	backups    []sim.State // of the target, after each change of its entries
+	losesWrite bool        // the next one to the target
 	hosts      []*host
 	active     *instance // has the lease
 
@@ -63,6 +64,7 @@ func newWorld(ctx context.Context, s *setting) *world {
 	w.policy.LeaderlessAfter, w.policy.Lease.Duration = policy.Duration(s.leaderlessAfter), policy.Duration(s.lease)
 	w.target.Base = firstTargetRevision
 	w.policy.Health.MaxYields = cmp.Or(s.maxYields, w.policy.Health.MaxYields)
+	w.policy.Health.Window = cmp.Or(policy.Duration(s.yieldWindow), w.policy.Health.Window)
 	if s.clearsOnRevoke {
 		w.policy.OnRevoke = policy.Clear
 	}
