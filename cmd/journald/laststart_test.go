@@ -30,9 +30,10 @@ func TestOnlyAFirstStartOnLoopbackHasSmallEpochs(t *testing.T) {
 	t.Parallel()
 	home, addresses := t.TempDir(), testenv.FreeAddresses(t, 2)
 	skips := func(home, data, address string) bool {
+		earlierEpochs := max(journal.TicksAt(time.Now()), journal.MinRestored)
 		s := serveAs(t, home, 0, "--data", data, "--listen", address)
 		defer s.end(cli.ErrTerminated)
-		return s.grant("S") > journal.MinRestored
+		return s.grant("S") > earlierEpochs
 	}
 	require.False(t, skips(home, t.TempDir(), addresses[0]))
 	require.True(t, skips(home, t.TempDir(), addresses[0]))

@@ -221,7 +221,8 @@ func (j *judge) checkPages() {
 		switch {
 		case l.unpagedFor > j.staleAfter+2*reportEvery+grace:
 			j.fail("nobody has led %s while journald has run for %s, and no critical alert says so", l.component, l.unpagedFor.Round(second))
-		case l.claimedTwiceFor > twoHoldersPageWithin+grace+believedAfter && !slices.Contains(j.exceptions, rebuiltRole): // then NoLeader names them
+		// After that exception, NoLeader names them.
+		case l.claimedTwiceFor > twoHoldersPageWithin+grace+believedAfter && !slices.Contains(j.exceptions, rebuiltRole):
 			j.fail("two replicas have claimed %s for %s, and no critical alert says so", l.component, l.claimedTwiceFor.Round(second))
 		case l.wasPaged && !isPaged && j.hasLateRelease(l):
 			j.except(lateRelease)
