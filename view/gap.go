@@ -92,7 +92,7 @@ type TermNotes struct {
 	Unvouched *Unvouched `json:"unvouched,omitzero"`
 	// Former is set while the term is not that of the holder's newest process (rule Restart).
 	Former *formerProcess `json:"former,omitzero"`
-	// RestartedAt is the join of the holder's newest process, if that came while it was kept in bad health.
+	// RestartedAt is the join of the holder's newest process, if a page would have to wait for its checks.
 	RestartedAt time.Time `json:"restartedAt,omitzero"`
 
 	// NotedBy is the sequence of the newest note on the holder's signs of life.

@@ -230,10 +230,10 @@ func (d *decider) ignoredYieldRemedy() string {
 	return "Look at its log and, if it has an agent, at the onYield hook"
 }
 
-// noteRestart dates the new process of a leader that was kept although it failed.
+// noteRestart dates the new process of a leader that was kept although it failed, or that has checks to report.
 func (f *recordApplier) noteRestart(k *Candidate) {
 	for _, c := range f.group.LedBy(k.Name) {
-		if (c.Term.Held != 0 && f.group.has(feature.FactualAlerts)) || c.handoverState().Illness != nil {
+		if (c.Term.Held != 0 && f.group.has(feature.FactualAlerts)) || c.handoverState().Illness != nil || f.group.owesFirstCheck(k) {
 			c.Term.mutableNotes().RestartedAt = f.view.time
 		}
 	}

@@ -20,6 +20,8 @@ steps:
   - advance: 1m
   - expect:  {alerts: [LeaderSilent], without: [clear, revoke]}
   - grant:   {component: web, candidate: a, session: S1}
+  - advance: 29s
+  - expect:  {alerts: [LeaderSilent]} # the checks that it had before may still report
   - advance: 10m
   - expect:  {alerts: []}
   - silent:  a
