@@ -41,6 +41,8 @@ type candidate struct {
 	strikes              strikes
 	stopWithin           policy.Duration
 	replacedIncarnations map[string]bool // older incarnations
+	predecessor          string          // the last of them
+	hadChecks            bool            // that one
 }
 
 // healthCheck is the state of one health check of a candidate.
@@ -135,6 +137,7 @@ func (m *Model) join(d *journal.Join) string {
 		// This is a new process, so the state of the previous one is discarded.
 		if k.incarnation != "" {
 			k.replacedIncarnations[k.incarnation] = true
+			k.predecessor, k.hadChecks = k.incarnation, len(k.checks) > 0
 		}
 		k.incarnation, k.startedAt = d.Incarnation, m.now
 		k.hasLeft = false
@@ -208,8 +211,7 @@ func (m *Model) leave(d *journal.Leave) string {
 		if t := c.lastEndedTerm; t != nil && k.isHolderOf(t) && slices.Contains(k.components, c.name) {
 			m.noteOvertakenStop(c, t, d.Reason)
 		}
-		if t := c.term; t != nil && k.isHolderOf(t) && t.former == nil {
-			t.wasLeft = m.isManaged() && !t.hasLapsed
+		if t := c.term; t != nil && k.isHolderOf(t) && !m.isOfNamesake(t, k) {
 			t.stop(m.now)
 		}
 		if t := c.term; t != nil && t.Process == p {
@@ -226,6 +228,7 @@ func (m *Model) leave(d *journal.Leave) string {
 func (m *Model) applyHealthRun(d *journal.Health) string {
 	k := m.candidate(d.Candidate)
 	if k.incarnation != d.Incarnation {
+		k.hadChecks = k.hadChecks || d.Incarnation == k.predecessor
 		return "stale"
 	}
 	c := k.checks[d.Check]

@@ -14,6 +14,10 @@ func (m *Model) noteUse(e *journal.Event) {
 	switch d := e.Data.(type) {
 	case *journal.Alert, *journal.Clear, *journal.Push, *journal.Watch, *journal.Yield, *journal.Hold, *journal.Forget:
 		return
+	case *journal.Reject:
+		if e.Role() == journal.RoleProjector {
+			return
+		}
 	case *journal.Join:
 		k, components = m.candidate(d.Candidate), d.Components
 	case *journal.Leave:

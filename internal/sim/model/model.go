@@ -117,7 +117,7 @@ type term struct {
 	confirmSequence      uint64
 	isDisowned           bool       // its holder has joined again since the grant
 	hasLapsed            bool       // a note has recorded that its lease expired
-	wasLeft              bool       // its candidate has left a managed group, perhaps as a later process
+	wasLeft              bool       // its candidate had left when it was delisted
 	endReason            string     // the reason why it ended
 	revokeSequence       uint64     // sequence of the revoke, if journald decided it
 	successor            *candidate // the candidate to be granted right after that revoke

@@ -73,7 +73,8 @@ func (m *Model) hasRecovered(c *component, raised uint64) bool {
 	}
 	hasNoChecks := len(k.checks) == 0 &&
 		(k.incarnation == "" || m.hasElapsed(latestTime(t.workingSince, k.startedAt), m.policy.Health.StaleAfter))
-	isHealthy := !m.isFailing(k) && !k.lastHealthRunFailed() && (k.health == "pass" || !c.hasHealthPage() || hasNoChecks)
+	mustPass := c.hasHealthPage() || (k.hadChecks && len(k.checks) == 0 && !m.isManaged())
+	isHealthy := !m.isFailing(k) && !k.lastHealthRunFailed() && (k.health == "pass" || !mustPass || hasNoChecks)
 	return isHealthy && !m.isLeaderSilent(c) && m.hasPassedTrial(c)
 }
 

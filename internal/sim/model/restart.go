@@ -19,10 +19,15 @@ func (m *Model) leaveOf(t *term) uint64 {
 	if t.former != nil {
 		return t.former.leaveSequence
 	}
-	if k := m.candidate(t.Candidate); k.hasLeft {
+	if k := m.candidate(t.Candidate); k.hasLeft && !m.isOfNamesake(t, k) {
 		return k.leaveSequence
 	}
 	return 0
+}
+
+// isOfNamesake reports whether a term is that of an earlier process than the candidate's newest.
+func (m *Model) isOfNamesake(t *term, k *candidate) bool {
+	return t.former != nil || (m.isManaged() && t.Process != k.process())
 }
 
 // passTerms is called before a join takes effect.

@@ -249,6 +249,9 @@ func (m *Model) withdraw(c *component, d *journal.Withdraw) string {
 	}
 	if c.intent = nil; d.Ends && !c.hasEnded {
 		c.hasEnded, c.failures, c.loss = true, nil, loss{}
+		if t := c.term; t != nil && t.silence != nil && m.isHeld(t) {
+			t.isOvertaken = true
+		}
 	}
 	if t := c.term; t != nil {
 		delete(c.keptConfirms, [2]string{t.session, t.Candidate})
