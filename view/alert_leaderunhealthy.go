@@ -111,13 +111,6 @@ func (d *decider) isLeaderHealthy() bool {
 	}
 }
 
-// owesFirstCheck reports whether a restarted process has not reported the checks that the one before it had.
-// An external election does not wait for them, so such a process may win while its host is unfit.
-func (g *Group) owesFirstCheck(k *Candidate) bool {
-	hadChecks := len(k.Replaced) > 0 && k.Replaced[len(k.Replaced)-1].Run > 0
-	return hadChecks && len(k.Checks) == 0 && g.Policy.Election != policy.Managed && g.has(feature.Restarts)
-}
-
 // pageUnhealthyLeader keeps one page for an unhealthy leader that stays. Its name tells what has kept the leader.
 func (d *decider) pageUnhealthyLeader() {
 	c := d.component

@@ -41,6 +41,13 @@ func (g *Group) isOfNamesake(t *Term, k *Candidate) bool {
 	return g.formerProcessOf(t) != nil || (hasOwnLease && t.Incarnation != k.Incarnation)
 }
 
+// owesFirstCheck reports whether a restarted process has not reported the checks that the one before it had.
+// An external election does not wait for them, so such a process may win while its host is unfit.
+func (g *Group) owesFirstCheck(k *Candidate) bool {
+	hadChecks := len(k.Replaced) > 0 && k.Replaced[len(k.Replaced)-1].Run > 0
+	return hadChecks && len(k.Checks) == 0 && g.Policy.Election != policy.Managed && g.has(feature.Restarts)
+}
+
 // MayShowSignAfter reports whether a newer record can have been a sign of a process, or have begun a lease for it.
 // The candidate's last report may hide one of the process, unless that had been replaced before.
 func (g *Group) MayShowSignAfter(h Holder, sequence uint64) bool {
