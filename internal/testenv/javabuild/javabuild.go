@@ -20,7 +20,6 @@ import (
 )
 
 const (
-	installCommand = "apt-get install -y --no-install-recommends default-jdk-headless maven"
 
 	// pluginsVariable may name the directory of a finished Maven build of
 	// the current sources. If it is set, Plugin uses the jars there.
@@ -218,7 +217,7 @@ func run(ctx context.Context, program string, args ...string) error {
 	output, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return fmt.Errorf("%w; install it with `%s`", err, installCommand)
+		return fmt.Errorf("%w; install JDK 25 and Maven 3.10", err)
 	case err != nil:
 		return fmt.Errorf("%s: %w\n%s", program, err, output)
 	}

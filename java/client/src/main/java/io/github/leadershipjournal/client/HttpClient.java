@@ -201,12 +201,11 @@ final class HttpClient {
    * elsewhere.
    */
   private void abortAll(long generation) {
-    connections.forEach(
-        (connection, of) -> {
-          if ((generation - of) % servers.size() == 0) {
-            abort(connection);
-          }
-        });
+    connections.forEach((connection, of) -> {
+      if ((generation - of) % servers.size() == 0) {
+        abort(connection);
+      }
+    });
   }
 
   private HttpURLConnection open(URI server, String path, int timeoutMillis) throws IOException {

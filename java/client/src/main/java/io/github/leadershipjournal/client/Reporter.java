@@ -257,12 +257,11 @@ public final class Reporter implements AutoCloseable {
 
   /** Runs a report that returns false if its session has ended, and logs that. */
   private void reportUnlessEnded(String method, BooleanSupplier report) {
-    report(
-        () -> {
-          if (!report.getAsBoolean()) {
-            refuse(method, "its session has ended, and a new term needs a new session");
-          }
-        });
+    report(() -> {
+      if (!report.getAsBoolean()) {
+        refuse(method, "its session has ended, and a new term needs a new session");
+      }
+    });
   }
 
   private boolean isTerm(String method, String component, String session) {

@@ -462,22 +462,20 @@ final class ReporterState {
    * @param jobs the last session of each job in the journal
    */
   synchronized void endOtherJobs(Map<String, String> open, Map<String, String> jobs) {
-    terms.forEach(
-        (component, term) -> {
-          if (term.jobs == null || !term.reported.equals(open.get(component))) {
-            return;
+    terms.forEach((component, term) -> {
+      if (term.jobs == null || !term.reported.equals(open.get(component))) {
+        return;
+      }
+      jobs.forEach((job, session) -> {
+        if (!term.jobs.contains(job) && !terms.containsKey(job)) {
+          enqueue(endEvent(job, session, "the job no longer exists"));
+          if (session.equals(open.get(job))) {
+            enqueue(revokeEvent(job, session, "expired"));
           }
-          jobs.forEach(
-              (job, session) -> {
-                if (!term.jobs.contains(job) && !terms.containsKey(job)) {
-                  enqueue(endEvent(job, session, "the job no longer exists"));
-                  if (session.equals(open.get(job))) {
-                    enqueue(revokeEvent(job, session, "expired"));
-                  }
-                }
-              });
-          term.jobs = null;
-        });
+        }
+      });
+      term.jobs = null;
+    });
   }
 
   /** Records the end of an outage. */
@@ -506,13 +504,12 @@ final class ReporterState {
     holdDowns.contacted(now);
     // After a lock's store was rebuilt, journald believes a lower revision once its holder
     // persists.
-    terms.forEach(
-        (component, term) -> {
-          if (term.isDoubted) {
-            term.isDoubted = false;
-            enqueue(grantEvent(component, term));
-          }
-        });
+    terms.forEach((component, term) -> {
+      if (term.isDoubted) {
+        term.isDoubted = false;
+        enqueue(grantEvent(component, term));
+      }
+    });
     if (forbiddenSince >= 0 && now - forbiddenSince >= FORBIDDEN_MILLIS) {
       forbiddenSince = -1;
       mustJoin = (mustJoin || joinSequence == 0) && !closing;

@@ -25,7 +25,7 @@ final class JsonTest {
                     + "\\u00e9\\ud83d\\ude00 \u00e9\"} "));
     assertEquals(9007199254740991L, Json.number(read, "sequence"));
     assertEquals(2, Json.list(read.get("terms")).size());
-    assertEquals(Boolean.TRUE, read.get("joined"));
+    assertEquals(true, read.get("joined"));
     assertEquals("", Json.text(read, "health"));
     assertEquals(-150.0, read.get("rate"));
     assertEquals("a\"\\/\b\f\n\r\t\u00e9\ud83d\ude00 \u00e9", Json.text(read, "reason"));
@@ -80,30 +80,27 @@ final class JsonTest {
   }
 
   private static Object value(Random random, int depth) {
-    switch (random.nextInt(depth > 0 ? 7 : 5)) {
-      case 0:
-        return null;
-      case 1:
-        return random.nextBoolean();
-      case 2:
-        return random.nextLong();
-      case 3:
-        return random.nextGaussian();
-      case 4:
-        return string(random);
-      case 5:
+    return switch (random.nextInt(depth > 0 ? 7 : 5)) {
+      case 0 -> null;
+      case 1 -> random.nextBoolean();
+      case 2 -> random.nextLong();
+      case 3 -> random.nextGaussian();
+      case 4 -> string(random);
+      case 5 -> {
         List<Object> list = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
           list.add(value(random, depth - 1));
         }
-        return list;
-      default:
+        yield list;
+      }
+      default -> {
         Map<String, Object> map = new LinkedHashMap<>();
         for (int i = random.nextInt(4); i > 0; i--) {
           map.put(string(random), value(random, depth - 1));
         }
-        return map;
-    }
+        yield map;
+      }
+    };
   }
 
   private static String string(Random random) {

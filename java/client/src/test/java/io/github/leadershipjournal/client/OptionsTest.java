@@ -31,7 +31,7 @@ final class OptionsTest {
         assertThrows(IllegalArgumentException.class, () -> options.build());
     assertEquals(
         "invalid journald options: server 'journald:8086' is not a URL such as http://journald:8086; "
-            + "server: Illegal character in authority at index 7: http://a b; "
+            + "server: Illegal character in authority at index 8: http://a b; "
             + "server '' is not a URL such as http://journald:8086; "
             + "group 'a/b' is not a name of 1 to 128 characters: letters, digits and ._-; "
             + "candidate '_' is not a name of 1 to 128 characters: printable ASCII; "

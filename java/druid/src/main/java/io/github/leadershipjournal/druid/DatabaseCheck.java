@@ -46,17 +46,16 @@ final class DatabaseCheck implements LeadershipHealthCheck {
     DBI database = connector.getDBI();
     String update = "UPDATE " + table + " SET name = name WHERE 1 = 0";
     return () ->
-        database.withHandle(
-            handle -> {
-              try {
-                return handle.update(update);
-              } catch (StatementException e) {
-                if (connector.tableExists(handle, table)) {
-                  throw e;
-                }
-                return 0; // the database answers, and Druid has yet to create its tables
-              }
-            });
+        database.withHandle(handle -> {
+          try {
+            return handle.update(update);
+          } catch (StatementException e) {
+            if (connector.tableExists(handle, table)) {
+              throw e;
+            }
+            return 0; // the database answers, and Druid has yet to create its tables
+          }
+        });
   }
 
   @Override

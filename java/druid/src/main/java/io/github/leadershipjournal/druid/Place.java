@@ -258,11 +258,10 @@ final class Place implements DruidLeaderSelector.Listener {
     terms.ended(session(), reason);
     CountDownLatch stopped = new CountDownLatch(1);
     try {
-      threads.execute(
-          () -> {
-            stopDruid();
-            stopped.countDown();
-          });
+      threads.execute(() -> {
+        stopDruid();
+        stopped.countDown();
+      });
       if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         terms.stopsSlowly();
       }

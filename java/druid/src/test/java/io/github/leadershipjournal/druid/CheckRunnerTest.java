@@ -17,11 +17,10 @@ class CheckRunnerTest {
   void aRunThatHangsFailsAgainAndAgainAndItsOwnResultIsIgnored() throws Exception {
     CountDownLatch mended = new CountDownLatch(1);
     try (CheckRunner runner =
-        runner(
-            () -> {
-              mended.await();
-              return "late";
-            })) {
+        runner(() -> {
+          mended.await();
+          return "late";
+        })) {
       assertTrue(next().startsWith("no result after"));
       assertTrue(next().startsWith("no result after"));
       mended.countDown();
@@ -33,10 +32,9 @@ class CheckRunnerTest {
   @Test
   void anExceptionIsAFailure() throws Exception {
     try (CheckRunner runner =
-        runner(
-            () -> {
-              throw new java.io.IOException("no space");
-            })) {
+        runner(() -> {
+          throw new java.io.IOException("no space");
+        })) {
       assertEquals("java.io.IOException: no space", next());
       assertEquals("java.io.IOException: no space", runner.verdict().failure());
     }

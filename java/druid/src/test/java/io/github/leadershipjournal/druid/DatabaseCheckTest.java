@@ -43,11 +43,10 @@ class DatabaseCheckTest {
     connector.createConfigTable();
     assertNull(check.getUnhealthyReason());
 
-    database.withHandle(
-        handle ->
-            handle.update(
-                "CALL SYSCS_UTIL.SYSCS_SET_DATABASE_PROPERTY("
-                    + "'derby.database.defaultConnectionMode', 'readOnlyAccess')"));
+    database.withHandle(handle ->
+        handle.update(
+            "CALL SYSCS_UTIL.SYSCS_SET_DATABASE_PROPERTY("
+                + "'derby.database.defaultConnectionMode', 'readOnlyAccess')"));
     assertTrue(check.getUnhealthyReason().contains("read-only"), check.getUnhealthyReason());
   }
 

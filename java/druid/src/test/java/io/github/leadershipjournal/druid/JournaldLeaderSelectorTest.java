@@ -453,12 +453,11 @@ class JournaldLeaderSelectorTest {
     Node a = new Node("a").leads();
     a.zk
         .getConnectionStateListenable()
-        .addListener(
-            (client, state) -> {
-              if (state == ConnectionState.RECONNECTED) {
-                hang();
-              }
-            });
+        .addListener((client, state) -> {
+          if (state == ConnectionState.RECONNECTED) {
+            hang();
+          }
+        });
     zookeeper.restart();
     await(() -> a.selector.localTerm() == 2 && a.works);
     zookeeper.stop();

@@ -55,8 +55,8 @@ class JournaldModuleTest {
       Module module = (Module) type.getConstructor().newInstance();
       type.getMethod("setProperties", Properties.class).invoke(module, properties);
       for (Element element : Elements.getElements(module)) {
-        if (element instanceof Binding) {
-          Class<?> bound = ((Binding<?>) element).getKey().getTypeLiteral().getRawType();
+        if (element instanceof Binding<?> binding) {
+          Class<?> bound = binding.getKey().getTypeLiteral().getRawType();
           if (bound.getName().startsWith("org.apache.druid.")) {
             replaced.add(bound.getSimpleName());
           }

@@ -151,16 +151,13 @@ final class ConfigMapEntries implements Entries, WatchCallbackHandler<Kubernetes
 
   private static Map<String, UUID> read(Map<String, String> data) {
     Map<String, UUID> sessions = new HashMap<>();
-    data.forEach(
-        (key, value) -> {
-          if (KubernetesUtils.isSingleLeaderKey(key)) {
-            KubernetesUtils.parseLeaderInformationSafely(value)
-                .ifPresent(
-                    i ->
-                        sessions.put(
-                            KubernetesUtils.extractLeaderName(key), i.getLeaderSessionID()));
-          }
-        });
+    data.forEach((key, value) -> {
+      if (KubernetesUtils.isSingleLeaderKey(key)) {
+        KubernetesUtils.parseLeaderInformationSafely(value)
+            .ifPresent(
+                i -> sessions.put(KubernetesUtils.extractLeaderName(key), i.getLeaderSessionID()));
+      }
+    });
     return sessions;
   }
 

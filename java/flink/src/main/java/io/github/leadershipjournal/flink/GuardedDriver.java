@@ -462,12 +462,11 @@ final class GuardedDriver implements LeaderElectionDriver {
         return;
       }
       LOG.warn("The entry of {} can't be removed: {}", component, cause(failure));
-      retry(
-          () -> {
-            if (removed.contains(component)) {
-              delete(component);
-            }
-          });
+      retry(() -> {
+        if (removed.contains(component)) {
+          delete(component);
+        }
+      });
     }
 
     private void retry(Runnable write) {

@@ -81,7 +81,7 @@ final class GuardedElection {
     entries = open(source);
     terms = reports(configuration, cluster);
     String reports =
-        terms == Terms.IGNORED
+        terms.equals(Terms.IGNORED)
             ? "sends no reports"
             : "reports to " + configuration.get(JournaldOptions.SERVER);
     hook = ShutdownHookUtil.addShutdownHook(this::shutDown, HOOK, LOG);

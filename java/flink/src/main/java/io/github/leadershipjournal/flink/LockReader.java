@@ -61,14 +61,13 @@ final class LockReader implements AutoCloseable {
 
   /** Reads the stored jobs in the background. */
   void readJobs(Consumer<Set<String>> report) {
-    reads.execute(
-        () -> {
-          try {
-            report.accept(entries.readJobs());
-          } catch (Exception | LinkageError e) {
-            LOG.warn("Jobs that no longer exist may stay in journald: {}", e.toString());
-          }
-        });
+    reads.execute(() -> {
+      try {
+        report.accept(entries.readJobs());
+      } catch (Exception | LinkageError e) {
+        LOG.warn("Jobs that no longer exist may stay in journald: {}", e.toString());
+      }
+    });
   }
 
   private void read(String session) {

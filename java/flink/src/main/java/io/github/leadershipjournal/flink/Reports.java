@@ -56,12 +56,11 @@ final class Reports implements Terms {
     Components.PERMANENT.forEach(this::publishing);
 
     // A job gets its grant when it has recovered, which may be never.
-    shown.forEach(
-        (component, s) -> {
-          if (Components.isJob(component) && s.toString().equals(predecessor)) {
-            reader.report(lock -> reporter.revoked(component, predecessor, "expired"));
-          }
-        });
+    shown.forEach((component, s) -> {
+      if (Components.isJob(component) && s.toString().equals(predecessor)) {
+        reader.report(lock -> reporter.revoked(component, predecessor, "expired"));
+      }
+    });
   }
 
   @Override
