@@ -1,5 +1,5 @@
 # `make image` builds such an image without a Docker engine.
-FROM --platform=$BUILDPLATFORM golang:1.26 AS build
+FROM --platform=$BUILDPLATFORM golang:1.27 AS build
 ARG TARGETARCH
 ARG VERSION=0.8.0-SNAPSHOT
 WORKDIR /src

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/lib/program"

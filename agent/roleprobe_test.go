@@ -83,8 +83,8 @@ func TestMistakesBesideRole(t *testing.T) {
 		role = "role: {" + kind + "}\n"
 	)
 	for keys, want := range map[string]string{
-		web + "role: {}":           "role.kind",
-		web + "role: {kind: disk}": "none of exec, http, tcp",
+		web + "role: {}":                                              "role.kind",
+		web + "role: {kind: disk}":                                    "none of exec, http, tcp",
 		web + "role: {kind: http, settings: {command: [x]}}":          "is for checks of kind exec",
 		web + "role: {" + kind + ", revision: 'term'}":                "one pair of parentheses",
 		web + "role: {" + kind + ", revision: '('}":                   "missing closing",

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 )
 
 // Event is a fact or an order about leadership, such as "this candidate was

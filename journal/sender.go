@@ -3,8 +3,8 @@ package journal
 import (
 	"bytes"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/lib/jsonscan"
 )

@@ -8,7 +8,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 )
 
 // OnErase sets journald's reaction when a system such as Flink erases its

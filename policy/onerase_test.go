@@ -3,7 +3,8 @@ package policy_test
 import (
 	"testing"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 

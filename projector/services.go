@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/view"

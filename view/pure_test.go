@@ -21,7 +21,7 @@ func TestPureImports(t *testing.T) {
 	allowed := []string{
 		"cmp", "container/heap", "crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "hash", "io", "maps", "math", "reflect", "slices", "strconv", "strings",
 		"hash/fnv", "sync", "time",
-		"github.com/go-json-experiment/json", "github.com/go-json-experiment/json/jsontext",
+		"encoding/json/v2", "encoding/json/jsontext",
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",
 		"github.com/leadership-journal/journald/internal/lib/feature", "github.com/leadership-journal/journald/policy",
 		"github.com/leadership-journal/journald/internal/lib/podname", "github.com/leadership-journal/journald/internal/lib/watchkind",

@@ -5,8 +5,9 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"

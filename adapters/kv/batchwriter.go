@@ -268,12 +268,6 @@ func (b *batchWriter) publishOne(w *pendingWrite) (uint64, error) {
 	}
 	defer done()
 
-	// A refused batch leaves its headers and reply subject in the message.
-	w.msg.Header.Del(jetstreamext.BatchIDHeader)
-	w.msg.Header.Del(jetstreamext.BatchSeqHeader)
-	w.msg.Header.Del(jetstreamext.BatchCommitHeader)
-	w.msg.Reply = ""
-
 	ack, err := b.js.PublishMsg(ctx, w.msg, jetstream.WithRetryAttempts(0))
 	if err != nil {
 		return 0, classify(withCause(ctx, err))

@@ -3,7 +3,7 @@ package kv
 import (
 	"fmt"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/journal"
 )

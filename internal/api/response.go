@@ -8,7 +8,7 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 )
 
 // ErrHasTLS means that a plain request went to a port for HTTPS.

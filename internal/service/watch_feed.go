@@ -3,7 +3,7 @@ package service
 import (
 	"sync"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/history"
 	"github.com/leadership-journal/journald/journal"

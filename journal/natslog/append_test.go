@@ -212,7 +212,9 @@ func TestFewRequestsShareBatch(t *testing.T) {
 		for _, r := range requests {
 			require.NoError(t, r.err)
 			for _, it := range r.messages {
-				batches[it.msg.Header.Get(jetstreamext.BatchIDHeader)] = true
+				stored, err := l.getMessage(t.Context(), it.ack.Sequence)
+				require.NoError(t, err)
+				batches[stored.Header.Get(jetstreamext.BatchIDHeader)] = true
 			}
 		}
 		require.Len(t, batches, 1, name)

@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"

@@ -11,7 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/leadership-journal/journald/internal/lib/jsonscan"

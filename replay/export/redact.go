@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/journal/words"

@@ -3,8 +3,8 @@ package foreign
 import (
 	"fmt"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // azureTime is the column for stageTimestamp in Azure's table AKSAuditAdmin. The

@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/leadership-journal/journald/journal"

@@ -37,7 +37,7 @@ func TestArchitecture(t *testing.T) {
 func source(t *testing.T, files map[string]string) *module {
 	t.Helper()
 	fsys := fstest.MapFS{
-		"go.mod":                 {Data: []byte("module example.org/j\n\ngo 1.26\n")},
+		"go.mod":                 {Data: []byte("module example.org/j\n\ngo 1.27\n")},
 		"policy/p.go":            {Data: []byte("package policy\n")},
 		"journal/j.go":           {Data: []byte("package journal\n\nimport (\n\t\"time\"\n\n\t\"example.org/j/policy\"\n)\n\nvar _ time.Time\n")},
 		"view/v.go":              {Data: []byte("package view\n\nimport _ \"example.org/j/journal\"\n")},

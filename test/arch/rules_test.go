@@ -160,7 +160,7 @@ func forbiddenImports(f *file) (faults []string) {
 		"net", "os", "syscall", "log", "math/rand", "crypto/rand", "crypto/tls", "database", "plugin", "runtime", "testing", "unsafe", "C",
 		"io/ioutil", "path/filepath", "embed",
 	}
-	innocent := []string{"github.com/go-json-experiment/json", "golang.org/x/mod/sumdb/tlog", "golang.org/x/mod/sumdb/note"}
+	innocent := []string{"encoding/json/v2", "golang.org/x/mod/sumdb/tlog", "golang.org/x/mod/sumdb/note"}
 	for _, imported := range f.imports {
 		first, _, _ := strings.Cut(imported, "/")
 		foreign := strings.Contains(first, ".") && first != "." &&

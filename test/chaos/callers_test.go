@@ -70,7 +70,7 @@ func (j *journald) startCaller(e *calledElection, command, name string, servers 
 	cmd.Stderr = j.openLog(name)
 	output, err := cmd.StdoutPipe()
 	require.NoError(j.t, err)
-	require.NoError(j.t, cmd.Start(), "the examples need `apt-get install -y python3 nodejs`")
+	require.NoError(j.t, cmd.Start(), "the examples need Python 3.15 and Node.js 26")
 	j.running.Go(func() {
 		if err := cmd.Wait(); j.ctx.Err() == nil {
 			j.failf("the caller %s has given up: %v", name, err)

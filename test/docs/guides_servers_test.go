@@ -120,7 +120,7 @@ func TestAnyLanguage(t *testing.T) {
 	require.Contains(t, s.Run("journald drain py --reason update"), "js")
 	s.Await("grep -om1 works js.log", "works")
 	s.Await("grep -o update py.err | head -1", "update")
-	s.Run("javac --release 11 -Xlint:all -Werror -d classes examples/java/Candidate.java")
+	s.Run("javac --release 25 -Xlint:all -Werror -d classes examples/java/Candidate.java")
 	s.Start("java -cp classes Candidate shop beat jvm >jvm.log 2>jvm.err")
 	s.Await("grep -om1 'js leads' jvm.err", "js leads")
 	require.Contains(t, s.Run("journald drain js --reason update"), "jvm")

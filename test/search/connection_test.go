@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	goclient "github.com/leadership-journal/journald/client"
 	"github.com/leadership-journal/journald/internal/api"

@@ -17,8 +17,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
+
 	"github.com/google/uuid"
 
 	"github.com/leadership-journal/journald/internal/lib/errtext"

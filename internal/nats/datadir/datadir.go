@@ -25,8 +25,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
 	"github.com/leadership-journal/journald/internal/lib/shell"

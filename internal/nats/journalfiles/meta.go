@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"github.com/minio/highwayhash"
 
 	"github.com/leadership-journal/journald/internal/nats/identity"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"

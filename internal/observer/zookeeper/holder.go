@@ -5,7 +5,8 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"google.golang.org/protobuf/encoding/protowire"
 )
 

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/leadership-journal/journald/replay/seal"

@@ -3,7 +3,7 @@ package kubewire
 import (
 	"strings"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 )
 
 // LockHolder returns the holderIdentity in the JSON record of a Kubernetes

@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"github.com/go-zookeeper/zk"
 	"github.com/stretchr/testify/require"
 

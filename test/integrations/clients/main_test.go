@@ -27,7 +27,6 @@ import (
 )
 
 const (
-	install     = "apt-get install -y --no-install-recommends default-jdk-headless"
 	sources     = "../../../java/client/src/main/java"
 	stepTimeout = 60 * time.Second // an idle machine needs a second
 )
@@ -71,7 +70,7 @@ func compile(dir string) error {
 	}
 	output, err := exec.CommandContext(context.Background(), "javac", args...).CombinedOutput()
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("there is no javac; install it with `%s`", install)
+		return errors.New("there is no javac; install JDK 25")
 	}
 	if err != nil {
 		return fmt.Errorf("compiling the client: %w\n%s", err, output)

@@ -13,8 +13,6 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 )
 
-const install = "apt-get install -y --no-install-recommends default-jdk-headless maven"
-
 // jars locates the Java code that the nodes run.
 type jars struct {
 	druid     string // class path of the unmodified Druid release

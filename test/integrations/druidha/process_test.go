@@ -40,7 +40,7 @@ func startJava(t *testing.T, name, dir string, log *javalog.Log, args ...string)
 	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java", args...)
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, log, log
 	testenv.Leash(p.cmd)
-	require.NoError(t, p.cmd.Start(), "install it with `%s`", install)
+	require.NoError(t, p.cmd.Start(), "install JDK 25")
 	go func() {
 		_ = p.cmd.Wait() // see requireHealthy
 		close(p.ended)

@@ -11,8 +11,6 @@ import (
 	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 )
 
-const install = "apt-get install -y --no-install-recommends default-jdk-headless maven"
-
 // distribution is a Flink installation, with or without the plug-in.
 type distribution struct {
 	version   string

@@ -97,7 +97,7 @@ func (c *cluster) run(name string, cmd *exec.Cmd) *process {
 	p.stdin, err = p.cmd.StdinPipe()
 	require.NoError(t, err)
 	p.cmd.Stdout, p.cmd.Stderr = &p.log, &p.log
-	require.NoErrorf(t, p.cmd.Start(), "java is needed; install it with `%s`", install)
+	require.NoError(t, p.cmd.Start(), "install JDK 25")
 	go p.wait()
 	go p.watch()
 	t.Cleanup(p.cleanUp)

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	install    = "apt-get install -y --no-install-recommends default-jdk-headless maven libcurator-recipes-java"
+	install    = "apt-get install -y --no-install-recommends libcurator-recipes-java"
 	debianJars = "/usr/share/java"
 )
 

@@ -59,7 +59,7 @@ func (p program) start(t *testing.T, args ...string) *reader {
 	require.NoError(t, err)
 	stdout, err := cmd.StdoutPipe()
 	require.NoError(t, err)
-	require.NoErrorf(t, cmd.Start(), "java is needed; install it with `%s`", install)
+	require.NoError(t, cmd.Start(), "install JDK 25")
 	r := &reader{
 		t:       t,
 		process: cmd,

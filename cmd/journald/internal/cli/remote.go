@@ -16,7 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
+
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/internal/api"

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/agent"
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"

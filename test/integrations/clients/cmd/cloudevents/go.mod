@@ -1,6 +1,6 @@
 module github.com/leadership-journal/journald/test/integrations/clients/cloudevents
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/cloudevents/sdk-go/protocol/nats_jetstream/v2 v2.16.2
