@@ -92,7 +92,7 @@ func TestSamplesHaveAllMembers(t *testing.T) {
 
 func TestRequiredAndOptionalMembers(t *testing.T) {
 	for kind, m := range kindMembers() {
-		for _, name := range strings.Fields(m.required) {
+		for name := range strings.FieldsSeq(m.required) {
 			for change, remove := range map[string]func(map[string]any){
 				"left out": func(data map[string]any) { delete(data, name) },
 				"null":     func(data map[string]any) { data[name] = nil },
@@ -109,7 +109,7 @@ func TestRequiredAndOptionalMembers(t *testing.T) {
 				})
 			}
 		}
-		for _, name := range strings.Fields(m.optional) {
+		for name := range strings.FieldsSeq(m.optional) {
 			t.Run(kind+" without "+name, func(t *testing.T) {
 				event, data := tree(t, kind)
 				delete(data, name)

@@ -24,8 +24,7 @@ func fieldErrors(err error) [][2]string {
 		}
 		return all
 	}
-	var f *journal.FieldError
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*journal.FieldError](err); ok {
 		return [][2]string{{f.Field, f.Problem}}
 	}
 	return nil

@@ -166,8 +166,7 @@ func (i *informer) waitToRetry(ctx context.Context, failure error, wasStable boo
 // retryAfter returns the time that the API server wants the client to wait, or
 // 0.
 func retryAfter(err error) time.Duration {
-	var after *projector.RetryAfter
-	if errors.As(withRetryAfter(err), &after) {
+	if after, ok := errors.AsType[*projector.RetryAfter](withRetryAfter(err)); ok {
 		return min(after.After, maxRetryAfter)
 	}
 	return 0

@@ -39,8 +39,8 @@ func (c *cache) add(value any, bytes int) {
 	c.entries = append(c.entries, &cacheEntry{value: value, bytes: max(bytes, leastEntryBytes), expiry: expiry})
 
 	total, hasOversized := 0, false
-	for i := len(c.entries) - 1; i >= 0; i-- {
-		switch e := c.entries[i]; {
+	for i, e := range slices.Backward(c.entries) {
+		switch {
 		case e.isOversized() && !hasOversized:
 			hasOversized = true
 		case total+e.bytes > cacheBytes:

@@ -248,8 +248,7 @@ const noPrefix = ""
 // similar known one. Errors name the path of the value, starting with prefix.
 func decodeStrict(prefix string, text []byte, into any) error {
 	err := json.Unmarshal(text, into, json.RejectUnknownMembers(true))
-	var semantic *json.SemanticError
-	if errors.As(err, &semantic) {
+	if semantic, ok := errors.AsType[*json.SemanticError](err); ok {
 		dotted := strings.ReplaceAll(string(semantic.JSONPointer), "/", ".")
 		path := strings.TrimPrefix(prefix+dotted, ".")
 		if errors.Is(err, json.ErrUnknownName) {

@@ -26,7 +26,7 @@ func (s *Store) keys(ctx context.Context) (current, former []string, revision ui
 	if err != nil && !errors.Is(err, ErrNone) {
 		return nil, nil, 0, err
 	}
-	for _, key := range strings.Fields(string(value)) {
+	for key := range strings.FieldsSeq(string(value)) {
 		if seal.CheckVerifiers(key) != nil {
 			continue // one damaged line must not hide the other keys
 		}

@@ -42,8 +42,7 @@ func (t faultTransport) RoundTrip(request *http.Request) (*http.Response, error)
 		return err
 	})
 
-	var fault *scenario.InjectedError
-	if errors.As(err, &fault) {
+	if fault, ok := errors.AsType[*scenario.InjectedError](err); ok {
 		return faultResponse(request, response, fault.Word)
 	}
 	return response, err

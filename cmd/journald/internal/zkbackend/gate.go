@@ -15,8 +15,7 @@ import (
 // library's own error, so that the adapter's real error handling is exercised.
 func injectWriteFault(ctx context.Context, write func(context.Context) error) error {
 	err := scenario.Gate(ctx, write)
-	var fault *scenario.InjectedError
-	if errors.As(err, &fault) {
+	if fault, ok := errors.AsType[*scenario.InjectedError](err); ok {
 		return faultError(fault.Word)
 	}
 	return err
