@@ -109,14 +109,31 @@ func TestFullAccountDeniesNoStoredEvent(t *testing.T) {
 		for range 2 { // the sender repeats it
 			_, err := l.Append(bounded(t, time.Minute), events...)
 			require.ErrorIs(t, refusal.Cause(err), refusal.ErrAccountFull)
-			stored := len(readAll(t, l))
-			require.Equal(t, stored == 0, errors.Is(err, journal.ErrFull), "%d are stored: %v", stored, err)
+			require.ErrorIs(t, err, journal.ErrFull)
+			require.Empty(t, readAll(t, l))
 			require.Contains(t, api.AsError(t.Context(), l.logger, err).Detail, "max_file")
 		}
 	})
 }
 
-// Only then does a server answer a batch that it has stored in part, and only if it does not sync.
+// A single server before 2.15.4 keeps the first events of a batch that it refuses.
+func TestRefusedBatchThatWasStoredInPart(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		l := openInFullAccount(t, true)
+		r := must(newAppendRequest(bounded(t, time.Minute), confirms("a", 3)))
+		_, err := l.js.PublishMsg(t.Context(), r.messages[0].msg)
+		require.NoError(t, err)
+		refused := &jetstream.APIError{Code: 400, ErrorCode: codeAccountFull}
+		require.NoError(t, l.readBackRefused([]*appendRequest{r}, r.messages, refused))
+
+		err = r.failure(l.fullError(refused))
+		require.NotErrorIs(t, err, journal.ErrFull, "that would say that nothing is stored")
+		late, ok := errors.AsType[*refusal.LateError](err)
+		require.True(t, ok, err)
+		require.Equal(t, 1, late.Stored)
+	})
+}
+
 func TestLastEventOfABatchFindsNoRoom(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		l := openInFullAccount(t, false)
@@ -129,6 +146,7 @@ func TestLastEventOfABatchFindsNoRoom(t *testing.T) {
 		}
 		l.commit(batch)
 		require.NoError(t, batch[0].err)
-		require.Equal(t, len(readAll(t, l)) == 2, errors.Is(batch[1].failure(batch[1].err), journal.ErrFull))
+		require.ErrorIs(t, batch[1].failure(batch[1].err), journal.ErrFull)
+		require.Len(t, readAll(t, l), 2)
 	})
 }
