@@ -31,6 +31,8 @@ func NewAuthority(tb testing.TB) *Authority {
 	a.File, _ = a.Issue("authority", func(c *x509.Certificate) {
 		c.IsCA = true
 		c.BasicConstraintsValid = true
+		// Python verifies strictly, and needs these two. The issued certificates name the key id.
+		c.KeyUsage, c.SubjectKeyId = x509.KeyUsageCertSign|x509.KeyUsageCRLSign, []byte(rand.Text())
 	})
 	return a
 }
