@@ -20,6 +20,12 @@ import (
 )
 
 const (
+	// HostHome is Debian's Java, on which the tests run Flink and Druid. Their releases don't support Java 25,
+	// and this also shows that the plug-ins don't need it.
+	HostHome = "/usr/lib/jvm/default-java"
+
+	// HostJava is the program in HostHome.
+	HostJava = HostHome + "/bin/java"
 
 	// pluginsVariable may name the directory of a finished Maven build of
 	// the current sources. If it is set, Plugin uses the jars there.

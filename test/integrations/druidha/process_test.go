@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 	"github.com/leadership-journal/journald/internal/testenv/javalog"
 )
 
@@ -37,10 +38,10 @@ func startJava(t *testing.T, name, dir string, log *javalog.Log, args ...string)
 		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
 		"-Djava.net.preferIPv4Stack=true", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8",
 	}, args...)
-	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), "java", args...)
+	p.cmd = exec.CommandContext(context.WithoutCancel(t.Context()), javabuild.HostJava, args...)
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, log, log
 	testenv.Leash(p.cmd)
-	require.NoError(t, p.cmd.Start(), "install JDK 25")
+	require.NoError(t, p.cmd.Start(), "install it with `apt-get install -y default-jre-headless`")
 	go func() {
 		_ = p.cmd.Wait() // see requireHealthy
 		close(p.ended)

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/javabuild"
 	"github.com/leadership-journal/journald/internal/testenv/javalog"
 )
 
@@ -82,7 +83,7 @@ func (d distribution) start(c *cluster, name string, heap string, program string
 		"-cp", d.path(), program,
 	}
 	// The test's context is canceled before cleanup, which is too early.
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "java", append(flags, args...)...)
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), javabuild.HostJava, append(flags, args...)...)
 	cmd.Env = append(os.Environ(), "HOSTNAME="+name)
 	return c.run(name, cmd)
 }
@@ -97,7 +98,7 @@ func (c *cluster) run(name string, cmd *exec.Cmd) *process {
 	p.stdin, err = p.cmd.StdinPipe()
 	require.NoError(t, err)
 	p.cmd.Stdout, p.cmd.Stderr = &p.log, &p.log
-	require.NoError(t, p.cmd.Start(), "install JDK 25")
+	require.NoError(t, p.cmd.Start(), "install it with `apt-get install -y default-jre-headless`")
 	go p.wait()
 	go p.watch()
 	t.Cleanup(p.cleanUp)

@@ -50,7 +50,8 @@ func download(t *testing.T, version, home string) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, os.RemoveAll(temp)) }()
 
-	output, err := exec.CommandContext(t.Context(), "python3", "-m", "pip", "download", "--quiet", "--no-deps",
+	// Any wheel has the scripts. Without one for its own Python, pip would try to build PyFlink.
+	output, err := exec.CommandContext(t.Context(), "python3", "-m", "pip", "download", "--quiet", "--no-deps", "--python-version", "3.11",
 		"--dest", temp, "apache-flink=="+version, "apache-flink-libraries=="+version).CombinedOutput()
 	require.NoError(t, err, "%s\npip is needed; install it with `apt-get install -y python3-pip`", output)
 	packages, err := filepath.Glob(filepath.Join(temp, "apache*"))
@@ -123,7 +124,7 @@ func (d distribution) script(c *cluster, name, script string, o options, args ..
 
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), filepath.Join(d.home, "bin", script),
 		append([]string{"start-foreground"}, args...)...)
-	cmd.Env = append(os.Environ(), "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1", "FLINK_LIB_DIR="+d.lib(t),
+	cmd.Env = append(os.Environ(), "JAVA_HOME="+javabuild.HostHome, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1", "FLINK_LIB_DIR="+d.lib(t),
 		"FLINK_CONF_DIR="+dir, "FLINK_LOG_DIR="+dir, "FLINK_PID_DIR="+dir, "FLINK_PLUGINS_DIR="+t.TempDir())
 	return c.run(name, cmd)
 }
