@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -472,5 +473,23 @@ func requireSameFromAView(t *testing.T, records []journal.Record) {
 			start.Apply(&records[i])
 		}
 		require.Equal(t, totals(nil, records), totals(start, records[split:]), "after record %d", split)
+	}
+}
+
+func TestNobodyLeadsAtAnUnknownEnd(t *testing.T) {
+	const observer = "observer/kubernetes"
+	start := time.Date(2026, time.August, 1, 0, 0, 0, 0, time.UTC)
+	var records []journal.Record
+	for i, e := range []journal.Event{
+		{Component: "web", Data: &journal.Grant{Candidate: "web-1", Session: "S1"}},
+		{Component: "web", Data: &journal.Confirm{Candidate: "web-1", Session: "S1", Address: "http://web-1", Attempt: 1}},
+		{Data: &journal.Watch{Target: "kubernetes", Gap: true, Since: start.Add(2 * time.Second)}},
+	} {
+		e.ID, e.Source, e.Group, e.Time = strconv.Itoa(i), observer, "g", start.Add(time.Duration(i)*time.Second)
+		records = append(records, journal.Record{Sequence: uint64(i + 1), Time: e.Time, Event: e})
+	}
+	for count, leads := range map[int]bool{2: true, 3: false} {
+		lines, _ := runTimeline(t, records[:count], Options{Kinds: []string{kindTermBegan}})
+		require.Equal(t, leads, strings.Contains(strings.Join(lines, "\n"), "web-1 leads at the end"), lines)
 	}
 }
