@@ -3,6 +3,7 @@ package virtual
 import (
 	"bytes"
 	"net"
+	"time"
 )
 
 // A connection buffers up to 8 MiB in each direction, about as much as Linux does.
@@ -49,6 +50,8 @@ func forward(src, dst net.Conn) {
 	for {
 		n, err := src.Read(buffer)
 		if err != nil {
+			// A peer may neither read nor close, as after a failed TLS handshake. A kernel would then drop the rest, too.
+			_ = dst.SetWriteDeadline(time.Now().Add(linger / 2)) // it fails only if dst has ended
 			return
 		}
 		chunks <- bytes.Clone(buffer[:n])
