@@ -1,7 +1,7 @@
 # `make image` builds such an image without a Docker engine.
 FROM --platform=$BUILDPLATFORM golang:1.27 AS build
 ARG TARGETARCH
-ARG VERSION=0.8.0-SNAPSHOT
+ARG VERSION=0.9.0-SNAPSHOT
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -6,7 +6,7 @@
 
   <groupId>io.github.leadership-journal</groupId>
   <artifactId>journald-parent</artifactId>
-  <version>0.8.0-SNAPSHOT</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>journald for Java</name>
   <description>The client of journald, and the plug-ins for Flink and Druid built on it.</description>

@@ -14,7 +14,7 @@ import (
 
 // releaseVersion is the version that the changelog, the jars and the chart have too.
 // A release is built before it is tagged, so it sets its own with -ldflags -X.
-var releaseVersion = "v0.8.0-SNAPSHOT" //nolint:gochecknoglobals // -X needs a variable
+var releaseVersion = "v0.9.0-SNAPSHOT" //nolint:gochecknoglobals // -X needs a variable
 
 // versions returns the version of this program and the commit that it was built
 // from. The commit is "unknown" if the build did not record it.

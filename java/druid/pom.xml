@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.github.leadership-journal</groupId>
     <artifactId>journald-parent</artifactId>
-    <version>0.8.0-SNAPSHOT</version>
+    <version>0.9.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>journald-druid</artifactId>

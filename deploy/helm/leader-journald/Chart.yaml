@@ -4,5 +4,5 @@ description: Records the leader of each component, and explains each change
 home: https://github.com/leadership-journal/journald
 kubeVersion: ">=1.25.0-0"
 # A release replaces both versions.
-version: 0.8.0-SNAPSHOT
-appVersion: 0.8.0-SNAPSHOT
+version: 0.9.0-SNAPSHOT
+appVersion: 0.9.0-SNAPSHOT

@@ -186,7 +186,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: journald
-          image: leader-journald:0.8.0-SNAPSHOT
+          image: leader-journald:0.9.0-SNAPSHOT
           imagePullPolicy: IfNotPresent
           args: [serve, --config, /etc/leader-journald/config/config.yaml, --instance, $(POD_NAME)]
           env:

@@ -216,7 +216,7 @@ spec:
                   app.kubernetes.io/instance: "leader-journald"
       containers:
         - name: journald
-          image: leader-journald:0.8.0-SNAPSHOT
+          image: leader-journald:0.9.0-SNAPSHOT
           imagePullPolicy: IfNotPresent
           args: [serve, --config, /etc/leader-journald/config/config.yaml, --instance, $(POD_NAME)]
           env:

@@ -91,7 +91,7 @@ func TestHelmWithIdentities(t *testing.T) {
 func TestPluginGuides(t *testing.T) {
 	c := newCluster(t)
 	c.apply("default", "druid.yaml")
-	c.Run("mkdir -p java/druid/target && touch journald-flink.jar java/druid/target/journald-druid-0.8.0-SNAPSHOT.jar")
+	c.Run("mkdir -p java/druid/target && touch journald-flink.jar java/druid/target/journald-druid-0.9.0-SNAPSHOT.jar")
 	for _, page := range []string{"flink", "druid"} {
 		for _, step := range docpage.Read(t, root+"docs/guides/"+page+".md", "Install") {
 			if strings.HasPrefix(step.Command, "kubectl") {
