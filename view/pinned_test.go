@@ -212,13 +212,59 @@ var themes = map[string]theme{
 		"watch target=cm entry=null revision=$sequence <|holder=$holder|gap=true>; wait 2m; decide",
 		"<withdraw|revoke>; <push cm ok|>",
 	}},
+	"moves": {joinAll + "grant a S0; confirm; policy managed", []string{
+		"grant WHO <SESSION|FORMER> <|follows=*> <|" + byObserver + ">; <revoke released SESSION|>; decide; <confirm|>",
+		"<release|revoke|expired WHO>; <listen|>; wait <5s|20s>; decide; <confirm|>",
+		"policy; grant WHO SESSION follows=*; confirm; policy managed; decide",
+		"alive WHO; join WHO knows=RULES incarnation=<i1|i2>; <leave WHO incarnation=i2|>",
+	}},
+	"restarts": {"policy <|health.silentLeader=yield>; " + joinAll + "grant a S0; confirm", []string{
+		"wait <1s|1m>; join <$holder|WHO> incarnation=<i2|i3|i4> heartbeats=true <|" + asAgent + ">; <grant $holder $session|>",
+		"health $holder fail; decide; wait 1m; decide; <leave $holder|silent WHO; wait 2m|>; decide",
+		"health WHO pass incarnation=<i1|i2|i3>; alive WHO",
+		"silent a; silent b; <silent c|>; wait 2m; decide; <alive WHO|leave WHO>; decide",
+		"grant WHO SESSION follows=*; <confirm|>; wait 1s; <revoke released FORMER|>",
+	}},
+	"roles": {joinAll + "grant a S0" + withRole + "; confirm", []string{
+		"ready false " + unknownRole + "; wait <10s|2m>; decide; <ready true|confirm|silent WHO|>",
+		"grant WHO SESSION" + withRole + "; confirm",
+		"FALL grant WHO SESSION" + withRole + "; wait 1m; grant WHO SESSION" + withRole + "; wait 5m; grant WHO SESSION" + withRole,
+		"FALL grant $holder $session" + withRole,
+		"<revoke|withdraw ends=true by=operator/alice|health WHO pass|health WHO fail>",
+	}},
+	"withdrawals": {joinAll + "grant a S0; confirm", []string{
+		"join a; join b; join c; transfer <|WHO> force=true; decide; <wait 2m; decide|pause until=@10s|>",
+		"schedule at=@10s force=true; wait 10s; <transfer force=true by=projector/p projector=$projector basis=1|>; decide",
+		"<revoke|>; grant WHO SESSION follows=*; confirm",
+	}},
+	"winners": {joinAll + "health a fail", []string{
+		"grant a SESSION follows=*; confirm; decide; wait 20s; revoke; grant b SESSION-2; confirm; wait 20s; grant a SESSION-3 follows=*; confirm",
+		"grant b SESSION follows=*; confirm; wait 5s; grant c SESSION-2; confirm; revoke <released|lost> SESSION",
+		"wait 1m; grant b SESSION follows=*; <confirm|>; revoke lost; wait 10s; grant c SESSION-2 late=40s; <confirm c SESSION-2 late=39s|>",
+		"health a <pass|fail|fail>",
+	}},
+	"silences": {`policy health.silentLeader=yield; join a; join b components=["db"]; join c components=["db"]; grant a S1; confirm`, []string{
+		"health a pass; health b pass; health c pass; silent a; silent b; silent c; wait 2m; decide",
+		"<leave b|leave c|leave b; leave c|alive b; health b pass|alive c; health c pass>",
+		`alive a; alive b; alive c; join b components=["db"]; join c components=["db"]`,
+	}},
+	"backups": {isShown, []string{
+		lostTime + "<revoke|release|withdraw|withdraw ends=true by=operator/alice|ready true|>",
+		lostTime + "grant <$holder $session|WHO SESSION follows=*>; <confirm|>",
+		lostTime + "<revoke|>; <" + seesLeader + "|" + seesOther + ">",
+		"grant WHO SESSION follows=*; confirm; <push cm ok|>",
+	}},
 }
 
 const (
-	isShown    = `policy targets=[{"name":"cm","kind":"zk"}]; grant a S1; confirm; `
-	seesLeader = "watch target=cm revision=$sequence entry.session=$session entry.address=http://a "
-	seesOther  = "watch target=cm revision=$sequence entry.session=other entry.address=x "
-	bothReport = "policy; join a; join b; health a pass; health b pass; grant a S1; confirm; "
+	asAgent     = `labels={"leadership-journal.io/agent":"true"}`
+	withRole    = " lock.kind=role lock.revision=REVISION"
+	unknownRole = `reason="role\u0020not\u0020known:\u0020test"`
+	lostTime    = `skip; watch by=restore/p target=restore gap=true since=@-10s reason="the\u0020journal\u0020was\u0020restored\u0020from\u0020a\u0020backup"; `
+	isShown     = `policy targets=[{"name":"cm","kind":"zk"}]; grant a S1; confirm; `
+	seesLeader  = "watch target=cm revision=$sequence entry.session=$session entry.address=http://a "
+	seesOther   = "watch target=cm revision=$sequence entry.session=other entry.address=x "
+	bothReport  = "policy; join a; join b; health a pass; health b pass; grant a S1; confirm; "
 )
 
 // corners are journals without further steps, for the switches that chance rarely reaches.
@@ -236,6 +282,7 @@ var corners = map[string]string{
 	"foreign-entry": isShown + "withdraw; push cm ok; " + seesOther,
 	"kept-silent":   bothReport + "health b fail; health a fail; decide; health b pass; silent a; wait 2m; decide",
 	"ended-silent":  bothReport + "withdraw ends=true; silent a; silent b; wait 2m; decide",
+	"agent-stops":   bothReport + "health b fail; health a fail; decide; wait 1m; decide; leave a; grant a S1; wait 10s; decide",
 	"one-returns":   bothReport + "silent a; silent b; wait 2m; decide; alive a; decide",
 }
 

@@ -6,6 +6,7 @@
 //	wait 15s                                             a negative time sets the clock back
 //	silent a, overdue a, expired a, alive a              the state of a candidate's heartbeats
 //	listen                                               journald begins to watch them anew, as after a takeover
+//	skip                                                 the sequences jump, as at a restore
 //	decide                                               journald stores the decisions that are due
 //
 // Events belong to the group g and, without in=NAME, to the component web and its open term.
@@ -36,6 +37,7 @@ type Journal struct {
 	Edit func(journal.Data)
 
 	applied func(*journal.Record, view.Result)
+	skipped uint64
 }
 
 // New returns an empty journal, which calls applied after each record.
@@ -70,6 +72,9 @@ func (j *Journal) play(verb, rest string) error {
 			defer func() { j.Live.Stale = stale }()
 		}
 		return j.decide()
+	case "skip":
+		j.skipped += journal.MinRestored
+		return nil
 	case "listen":
 		j.Live.Since, j.Live.Breaks = j.Now, j.Live.Breaks.With(view.Break{Since: j.Now, Until: j.Now})
 		return nil
@@ -133,7 +138,7 @@ func (j *Journal) append(e journal.Event) error {
 	if err != nil {
 		return err
 	}
-	r := journal.NewRecord(uint64(len(j.Records))+1, j.Now, e.Subject(), raw)
+	r := journal.NewRecord(j.nextSequence(), j.Now, e.Subject(), raw)
 	if r.Err != nil {
 		return r.Err
 	}
@@ -141,3 +146,5 @@ func (j *Journal) append(e journal.Event) error {
 	j.applied(&r, j.View.Apply(&r))
 	return nil
 }
+
+func (j *Journal) nextSequence() uint64 { return j.skipped + uint64(len(j.Records)) + 1 }
