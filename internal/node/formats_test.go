@@ -24,7 +24,7 @@ import (
 )
 
 // fixture is a copy of files that a release wrote. v1 is the format of the preview, v2 that of 0.1.0,
-// and so on up to v8, that of 0.7.0. The write.sh beside them tells what is in them.
+// and so on up to v9, that of 0.8.0. The write.sh beside them tells what is in them.
 type fixture struct {
 	dir     string
 	config  node.Config
@@ -33,7 +33,7 @@ type fixture struct {
 }
 
 func withEachFormat(t *testing.T, name string, test func(*testing.T, *fixture)) {
-	withFormats(t, []string{"v3", "v4", "v5", "v6", "v7", "v8"}, name, test)
+	withFormats(t, []string{"v3", "v4", "v5", "v6", "v7", "v8", "v9"}, name, test)
 }
 
 // withEarlyFormats is for the releases that had no archive.
