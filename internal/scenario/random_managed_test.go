@@ -4,7 +4,6 @@ package scenario
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -19,7 +18,7 @@ import (
 // without a leader.
 func TestRandomElections(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		g := &electorate{t: t, incarnations: map[string]int{}}
+		g := &electorate{t: t, incarnations: map[string]int{}, forgets: rapid.Bool().Draw(t, "forgets")}
 		g.begin(Options{Backend: simulated{}})
 		defer func() { require.NoError(t, g.w.close()) }()
 		g.join()
@@ -46,11 +45,6 @@ type electorate struct {
 	forgets      bool
 	managed      bool
 	down         bool
-
-	// comparison is nil if only the invariants are checked. With it, one
-	// instance acts all the time and sees every heartbeat: the model knows
-	// no other.
-	comparison *comparison
 }
 
 func (g *electorate) pick(label string, from ...string) string {
@@ -81,18 +75,7 @@ func (g *electorate) line(format string, args ...any) {
 	fmt.Fprintf(&g.out, "  - %s\n", text)
 	s, err := Parse([]byte("name: step\nsteps: [{" + text + "}]"))
 	require.NoError(g.t, err, text)
-	if g.comparison == nil {
-		require.NoError(g.t, g.w.run(s.steps[0]), g.out.String())
-		return
-	}
-	require.NoError(g.t, g.comparison.run(s.steps[0]), g.out.String())
-}
-
-// speaks ends the silence of a candidate that is to join or report.
-func (g *electorate) speaks(name string) {
-	if a := g.w.heartbeats.agents[name]; g.comparison != nil && a != nil && a.silent {
-		g.line("alive: %s", name)
-	}
+	require.NoError(g.t, g.w.run(s.steps[0]), g.out.String())
 }
 
 // wire changes the instances' watch of the heartbeat keys: it hides one
@@ -120,7 +103,6 @@ func (g *electorate) join() {
 	} else if g.pick("restarted", "yes", "no") == "yes" {
 		g.incarnations[name]++
 	}
-	g.speaks(name)
 	g.line("join: {candidate: %s, incarnation: %d, components: [%s], priority: %s}", name, g.incarnations[name],
 		g.pick("components", "a", "a", "b", "a, b"), g.pick("priority", "0", "0", "5"))
 }
@@ -149,10 +131,6 @@ func (g *electorate) step() {
 		g.line("leave: {candidate: %s, incarnation: %d, reason: %s}", name, incarnation, g.pick("reason", "shutdown", "failed"))
 	case 4, 5, 6, 7:
 		name, incarnation := g.candidate()
-		if k := g.w.view.Group(group).Candidates[name]; g.forgets && (k == nil || k.Incarnation != strconv.Itoa(incarnation)) {
-			return // the model knows no report before a join
-		}
-		g.speaks(name)
 		g.line("health: {candidate: %s, incarnation: %d, status: %s}", name, incarnation, g.pick("status", "pass", "pass", "fail"))
 	case 8, 9, 10:
 		g.confirm(c)
@@ -174,9 +152,7 @@ func (g *electorate) step() {
 	case 18:
 		g.projector()
 	case 19:
-		if g.comparison == nil {
-			g.wire()
-		}
+		g.wire()
 		g.line("advance: %s", g.pick("time", "1s", "14s", "15s", "16s"))
 		g.confirm(c)
 	case 20, 21:
@@ -184,9 +160,7 @@ func (g *electorate) step() {
 			g.line("silent: %s", t.Candidate)
 		}
 	case 22:
-		if g.comparison == nil {
-			g.policy()
-		}
+		g.policy()
 	default:
 		g.line("advance: %s", g.pick("time", "1s", "5s", "5s", "14s", "15s", "16s", "31s", "1m", "2m", "5m"))
 	}
@@ -245,9 +219,6 @@ func predecessorOf(session int) string {
 // projector has something happen to an instance, if one is there for it to
 // happen to.
 func (g *electorate) projector() {
-	if g.comparison != nil {
-		return
-	}
 	words := []string{"restart", "second", "wake"}
 	if !g.down {
 		words = append(words, "crash", "stall", "stall")

@@ -15,4 +15,7 @@ steps:
   - grant:   {component: a, candidate: k-3, session: S5}
   - confirm: {component: a, session: S5, address: h1}
   - leave:   {candidate: k-2, reason: shutdown}
-  - advance: 80s
+  - advance: 74s
+  - expect:  {without: [clear]}
+  - advance: 1s
+  - expect:  {alerts: [NoLeader, OverlappingTerms]}
