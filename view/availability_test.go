@@ -16,7 +16,6 @@ func (s scripted) state(t *testing.T) string {
 	s.Live.LastHeartbeat = neverHeard
 	for range 2 { // an absence, and then the departure
 		require.NoError(t, s.Play("decide"))
-		s.note(s.silenceNote())
 		for _, a := range s.group().Absences(s.Now, s.Live) {
 			r := &journal.Record{Sequence: s.View.Sequence() + 1, Time: s.Now, Event: journal.Event{
 				Source: "projector/p", Group: "g", Data: &journal.Watch{Target: "heartbeats", Gap: true, Absence: &a},

@@ -44,7 +44,6 @@ func restored(t *testing.T, backup, news string) scripted {
 	s.note(&journal.Watch{Target: view.RestoreObserver, Gap: true, Since: s.Now, Reason: view.RestoreReason})
 	clear(s.Live.Stale)
 	s.Live.LastHeartbeat = neverHeard
-	require.Nil(t, s.silenceNote(), "a successor may be in the targets")
 
 	// A script's sequences are too low for news to end the lost time, so a note stands in for the target.
 	require.NoError(t, s.Play("wait 1h; "+news+"; watch gap=true since=@-1h until=@0s reason=news; wait 1s"))
@@ -52,12 +51,7 @@ func restored(t *testing.T, backup, news string) scripted {
 	return s
 }
 
-func (s scripted) silenceNote() *journal.Watch { return s.group().SilenceNote(s.web(), s.Now, s.Live) }
-
 func (s scripted) note(d *journal.Watch) {
-	if d == nil {
-		return
-	}
 	r := &journal.Record{Sequence: s.View.Sequence() + 1, Time: s.Now, Event: journal.Event{
 		Source: "projector/p", Group: "g", Component: "web", Time: s.Now, Data: d,
 	}}
@@ -82,16 +76,12 @@ func TestRestoreRevivesNoLeader(t *testing.T) {
 		"released":                         {"release", "", view.Down},
 		"left":                             {"leave a", "", view.Down},
 	} {
-		for _, rules := range []string{"takeover 9; ", ""} {
-			t.Run(rules+name, func(t *testing.T) {
-				s := restored(t, rules+aLeads+c.backup, c.news)
-				s.note(s.silenceNote())
-				require.NoError(t, s.Play("decide"))
-				state, _ := s.group().Availability(s.web())
-				require.Equal(t, c.want, state)
-				require.Nil(t, s.silenceNote())
-			})
-		}
+		t.Run(name, func(t *testing.T) {
+			s := restored(t, aLeads+c.backup, c.news)
+			require.NoError(t, s.Play("decide"))
+			state, _ := s.group().Availability(s.web())
+			require.Equal(t, c.want, state)
+		})
 	}
 }
 
@@ -100,23 +90,6 @@ func TestRestoreSendsNoAllClearForASilentLeader(t *testing.T) {
 	require.Contains(t, s.state(t), "NotObserved")
 	require.NoError(t, s.Play("health a pass"))
 	require.Equal(t, "led", s.state(t))
-}
-
-func TestSilenceAfterARestoreEndsWithItsAlert(t *testing.T) {
-	for _, news := range []string{"health a pass; decide", "grant b S2; confirm; decide"} {
-		s := restored(t, "takeover 9; "+aLeads+aFallsSilent, "")
-		note := s.silenceNote()
-		s.note(note)
-		require.Zero(t, s.group().ObservedDuration(s.web(), view.Period{Since: epoch, Until: s.Now}), "time that counts as led")
-		require.NoError(t, s.Play(news))
-		require.False(t, s.web().IsSilent(), news)
-
-		s.note(note) // as if the news had overtaken it
-		require.NoError(t, s.Play("health a pass"))
-		s.note(s.silenceNote())
-		require.False(t, s.web().IsSilent(), news)
-		require.Nil(t, s.silenceNote())
-	}
 }
 
 func TestAVacancyFromABackupIsForgotten(t *testing.T) {

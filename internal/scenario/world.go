@@ -9,7 +9,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/sim"
@@ -237,11 +236,6 @@ func (w *world) activeInstance() *instance {
 func (w *world) appendEvent(e journal.Event) error {
 	if err := e.Validate(); err != nil {
 		return fmt.Errorf("the %s is not a valid event: %w", e.Data.Kind(), err)
-	}
-	if _, isJoin := e.Data.(*journal.Join); isJoin { // as journald's API does
-		if err := e.SetAttribute(journal.RulesAttribute, strconv.Itoa(view.Rules)); err != nil {
-			return err
-		}
 	}
 	_, err := w.log.Add(e)
 	return err

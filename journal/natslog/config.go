@@ -141,9 +141,7 @@ func (l *Log) createStream(ctx context.Context, config jetstream.StreamConfig, c
 	if err := checkRoom(); err != nil {
 		return nil, err
 	}
-	if !l.opts.Importing { // a new journal has the newest rules, see RedirectOldClients
-		config = identity.With(config, natsapi.GatewayMetadata, natsapi.ForAllClients)
-	}
+	config = identity.With(config, natsapi.GatewayMetadata, natsapi.ForAllClients) // see RedirectOldClients
 	config.MaxBytes = l.wantedSize(ctx, 0)
 	return l.createWithIdentity(ctx, l.opts.withBeginning(config))
 }

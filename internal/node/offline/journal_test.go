@@ -148,10 +148,6 @@ func (s *story) stopManaged(c *view.Component, t view.Term) {
 		s.live.Lapsed[holder], s.live.Ended[holder] = s.now, view.Ending{Since: s.now, Renewed: renewed, Sequence: s.view.Sequence()}
 		s.view.Requeue("g", t.Candidate)
 		s.decide()
-		if note := s.view.Group("g").LapseWithoutFailover(c, s.now, s.live); note != nil {
-			note.Target = "heartbeats"
-			s.add(active, "c", s.now, note)
-		}
 	default:
 		s.now = s.now.Add(time.Minute)
 		s.add(source, "c", s.now, &journal.Release{Session: t.Session, Reason: reason})

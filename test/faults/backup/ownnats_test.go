@@ -14,7 +14,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/nats/natsapi"
 	"github.com/leadership-journal/journald/internal/nats/natsnames"
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
@@ -141,9 +140,8 @@ func (s *site) roll(program string) {
 	}
 }
 
-// Without retention, the last release has no gateway on such servers, and its agents apply the records themselves.
 func TestRollingUpgradeOnOwnNATS(t *testing.T) {
-	s, js, _ := newOwnNATSSite(t, 3)
+	s, _, _ := newOwnNATSSite(t, 3)
 	present, release := s.program, journald.LastRelease(t).Path
 	s.program = release
 	s.start()
@@ -165,20 +163,10 @@ func TestRollingUpgradeOnOwnNATS(t *testing.T) {
 	s.stop(syscall.SIGTERM, first, second)
 	first = s.agent(present, "web-1")
 	s.moveTo(first)
-	s.fails("Go client of shop (web-3) is connected", "finish-upgrade")
 	require.Contains(t, s.run("status"), "journald finish-upgrade")
 
-	s.stop(syscall.SIGTERM, afterwards)
 	s.awaitOutput("The upgrade is finished", "finish-upgrade")
-	s.until("old clients are redirected", func() bool {
-		stream, err := js.Stream(t.Context(), natsnames.Journal)
-		return err == nil && stream.CachedInfo().Config.Metadata[natsapi.GatewayMetadata] != ""
-	})
-	afterwards = s.agent(release, "web-3")
 	s.moveTo(afterwards)
 	s.requireStarts("web-1", "web-2", "web-3", "web-1", "web-3")
-	s.stop(syscall.SIGTERM, s.members...)
-	s.until("the old agent, which asks journald now, misses it", func() bool { return strings.Contains(s.log(afterwards), "no responders") })
-	s.start()
 	s.audit()
 }
