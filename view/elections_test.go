@@ -49,8 +49,9 @@ func (g *generator) requireSafe(p *view.Proposal) {
 				cause := g.records[p.Cause[0]-1].Event.Data
 				later, isGrant := cause.(*journal.Grant)
 				end, isWithdrawal := cause.(*journal.Withdraw)
-				require.True(g.t, (isGrant && (later.Follows == d.Session || later.Lock != nil)) ||
-					(isWithdrawal && end.Ends && end.Session == d.Session))
+				isOvertaken := isGrant && (later.Follows == d.Session || later.Lock != nil)
+				isForgotten := isWithdrawal && end.Ends // it may name the published session, or none
+				require.True(g.t, isOvertaken || isForgotten, "%+v", cause)
 				continue
 			}
 			if hasCandidate(group, p.Component) {

@@ -47,7 +47,13 @@ func playWithAlerts(t *testing.T, steps []generatedStep, nth int) (states [][]st
 		play := func() {
 			j.View.RequeueGroup("g")
 			// Retention waits for the end of an alert, so that its receivers get an all-clear.
-			require.NoError(t, j.Play(strings.ReplaceAll(step.lines, "forgetAfter=1h", "")))
+			for line := range strings.SplitSeq(strings.ReplaceAll(step.lines, "forgetAfter=1h", ""), ";") {
+				// A script hides silences for a while after a takeover. The projector queues each candidate when its silence begins.
+				for h := range j.Live.Stale {
+					j.View.Requeue(h.Group, h.Candidate)
+				}
+				require.NoError(t, j.Play(line))
+			}
 		}
 		if nth != 0 && n%nth == 0 {
 			play()
@@ -59,21 +65,24 @@ func playWithAlerts(t *testing.T, steps []generatedStep, nth int) (states [][]st
 	return states
 }
 
+func requireNoSteering(t *testing.T, r require.TestingT, theme string, seed uint64) {
+	steps := generateSteps(theme, view.Rules, view.Rules, seed)
+	on, off, delayed := playWithAlerts(t, steps, 1), playWithAlerts(t, steps, 0), playWithAlerts(t, steps, 3)
+	for n := range steps {
+		require.Equal(r, on[n], off[n], "without alerts, after %v", steps[:n+1])
+		require.Equal(r, on[n], delayed[n], "with late alerts, after %v", steps[:n+1])
+	}
+}
+
 // rule Facts
 func TestAlertsNeverSteer(t *testing.T) {
+	requireNoSteering(t, t, "holds", 0x1442b185e1) // only an alert's timer wakes the group when a silence begins
 	for _, theme := range slices.Sorted(maps.Keys(themes)) {
 		if theme == "clocks" {
 			continue // any further record may be the one that shows a step of the clock
 		}
 		t.Run(theme, func(t *testing.T) {
-			rapid.Check(t, func(r *rapid.T) {
-				steps := generateSteps(theme, view.Rules, view.Rules, rapid.Uint64().Draw(r, "seed"))
-				on, off, delayed := playWithAlerts(t, steps, 1), playWithAlerts(t, steps, 0), playWithAlerts(t, steps, 3)
-				for n := range steps {
-					require.Equal(r, on[n], off[n], "without alerts, after %v", steps[:n+1])
-					require.Equal(r, on[n], delayed[n], "with late alerts, after %v", steps[:n+1])
-				}
-			})
+			rapid.Check(t, func(r *rapid.T) { requireNoSteering(t, r, theme, rapid.Uint64().Draw(r, "seed")) })
 		})
 	}
 }
