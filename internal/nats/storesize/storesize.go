@@ -2,6 +2,11 @@
 // divided between the journal and the snapshots.
 package storesize
 
+import (
+	"cmp"
+	"fmt"
+)
+
 // SnapshotShare is the ratio of the journal's space to that of all snapshots. A
 // store of 8 GiB has 7 GiB for the journal and 1 GiB for snapshots.
 const SnapshotShare = 7
@@ -19,3 +24,27 @@ func MinStore(journal int64) int64 {
 
 // DefaultJournal returns the size of a journal without nats.maxBytes: 70 % of the store.
 func DefaultJournal(store int64) int64 { return store / 10 * 7 }
+
+// CanShrink reports whether a journal of used bytes stays below 80 % of a limit, where the alert JournalFilling begins.
+func CanShrink(used, limit int64) bool { return used < limit/5*4 }
+
+// CheckLimit returns the error with which an embedded server refuses a lower nats.maxStore. Its journal has used bytes, and may
+// so far grow to limit. maxStore and maxBytes are 0 if they are not set. A lower maxBytes alone never keeps a server from starting.
+func CheckLimit(maxStore, maxBytes, used, limit int64) error {
+	if maxStore == 0 || limit <= MaxJournal(maxStore) {
+		return nil // the journal fits as it is
+	}
+	share := cmp.Or(maxBytes, DefaultJournal(maxStore))
+	if CanShrink(used, share) {
+		return nil
+	}
+
+	const mib = 1 << 20
+	need := used/4*5 + mib
+	remedy := fmt.Sprintf("nats.maxStore to at least %dMiB", need/7*10/mib+1)
+	if maxBytes != 0 {
+		remedy = fmt.Sprintf("nats.maxBytes to at least %dMiB and nats.maxStore to at least %dMiB", need/mib+1, MinStore(need+mib)/mib+1)
+	}
+	return fmt.Errorf("nats.maxStore can't be lowered to %d bytes: the journal has %d bytes, and must stay below 80 %% of its share of %d; "+
+		"set %s", maxStore, used, share, remedy)
+}
