@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -51,7 +52,7 @@ func (d *decider) updateTwoHoldersAlert() {
 		d.clearAlert(alertTwoHolders, over, 0)
 		return
 	}
-	alert := &journal.Alert{Name: alertTwoHolders, Subject: fmt.Sprintf("%s@%d", second, t.Epoch)}
+	alert := &journal.Alert{Name: alertTwoHolders, Subject: disputeSubject(second, t)}
 	switch {
 	case second == t.Candidate:
 		alert.Reason = "two processes named " + second + bothReport + "lead; look for a fork or a copy of that replica, and stop one"
@@ -63,6 +64,18 @@ func (d *decider) updateTwoHoldersAlert() {
 			" is published; look at the lock, and stop the one that has lost it"
 	}
 	d.raiseAlertAbout(alert, t.Epoch, alert.Reason, over)
+}
+
+func disputeSubject(second string, t *Term) string { return fmt.Sprintf("%s@%d", second, t.Epoch) }
+
+// pagesForClaimant reports whether the open TwoHolders names a candidate. Older rules take the page for that of any
+// claimant, so a lapsed claim beside a living one ends the page, which the living one raises again, without end.
+func (d *decider) pagesForClaimant(name string) bool {
+	c := d.component
+	if !d.group.has(feature.NamedClaimants) {
+		return isAlertActive(c.Alerts, alertTwoHolders)
+	}
+	return slices.ContainsFunc(c.Alerts, func(a Alert) bool { return a.Name == alertTwoHolders && a.Subject == disputeSubject(name, c.Term) })
 }
 
 // secondHolder returns the name of a living process that works beside a living leader, or "".
@@ -105,7 +118,7 @@ func (d *decider) claimantBesideLeader() string {
 	// A claim that is renewed slowly must not end the page each time, and one from before the term begins none.
 	for _, claim := range c.outsideClaims() {
 		until := claim.Heard.Add(d.group.twinLifetime())
-		if isAlertActive(c.Alerts, alertTwoHolders) {
+		if d.pagesForClaimant(claim.Candidate) { // it could not renew its claim while journald was away
 			until = maxTime(until, d.liveness.Breaks.ResumedAt().Add(d.group.twinLifetime()))
 		}
 		isRecent := claim.Heard.After(t.Since.Add(-time.Duration(d.group.Policy.Lease.Duration)))

@@ -158,6 +158,16 @@ func TestOutageOfJournaldDoesNotEndTwoHolders(t *testing.T) {
 	}})
 }
 
+func TestLapsedClaimDoesNotUnsettleThePageOfALivingOne(t *testing.T) {
+	j := script.New(epoch, func(*journal.Record, view.Result) {})
+	require.NoError(t, j.Play(fmt.Sprint("takeover ", view.Rules)))
+	require.NoError(t, j.Play("policy managed; join a; decide; confirm; grant b S1; decide; wait 5m; grant c S2; decide"))
+	page := slices.Clone(j.View.Component("g", "web").Alerts)
+	require.Len(t, page, 1)
+	require.NoError(t, j.Play("listen; wait 20s; decide"))
+	require.Equal(t, page, j.View.Component("g", "web").Alerts)
+}
+
 func TestLateNoteOfASilencePagesNobody(t *testing.T) {
 	s := playScript(t, aReports+"watch by=projector/old target=heartbeats gap=true sequence=$epoch reason=silent since=@-90s")
 	s.Live.IsUnheard = func(view.Holder) bool { return false }
