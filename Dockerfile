@@ -3,10 +3,10 @@ FROM --platform=$BUILDPLATFORM golang:1.27 AS build
 ARG TARGETARCH
 ARG VERSION=0.9.0-SNAPSHOT
 WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
+COPY go.mod newest.mod newest.sum ./
+RUN go mod download -modfile=newest.mod
 COPY . .
-RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -tags sigactions \
+RUN CGO_ENABLED=0 GOARCH=$TARGETARCH go build -modfile=newest.mod -trimpath -tags sigactions \
       -ldflags "-s -w -checklinkname=0 -X main.releaseVersion=v$VERSION" \
       -o /rootfs/usr/bin/journald ./cmd/journald && \
     install -d -o 65532 -g 65532 /rootfs/data && \

@@ -26,8 +26,11 @@ func lazyManagers(object []byte) func() []metav1.ManagedFieldsEntry {
 // fields, or "". Kubernetes keeps no trace of one that has only removed a field.
 func otherManager(managed []metav1.ManagedFieldsEntry, fields ...string) string {
 	for _, m := range managed {
-		owns := func(field string) bool { return bytes.Contains(m.FieldsV1.Raw, []byte(`"f:`+field+`":{}`)) }
-		if m.Manager != fieldManager && m.FieldsV1 != nil && slices.ContainsFunc(fields, owns) {
+		if m.Manager == fieldManager || m.FieldsV1 == nil {
+			continue
+		}
+		owned, _ := m.FieldsV1.MarshalJSON() // it was read from JSON, which it returns as it is
+		if slices.ContainsFunc(fields, func(field string) bool { return bytes.Contains(owned, []byte(`"f:`+field+`":{}`)) }) {
 			return m.Manager
 		}
 	}

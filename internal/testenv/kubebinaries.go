@@ -28,7 +28,7 @@ type Binaries struct {
 	APIServer string
 	Etcd      string
 
-	// Version is that of Kubernetes, such as v1.37.2. It is empty for
+	// Version is that of Kubernetes, such as v1.37.4. It is empty for
 	// binaries from KUBEBUILDER_ASSETS, which may have any.
 	Version string
 }

@@ -17,8 +17,8 @@ import (
 
 // Versions of the build from source. A test compares them with kube/kube.mod.
 const (
-	KubernetesVersion = "v1.37.2"
-	EtcdVersion       = "v3.7.3"
+	KubernetesVersion = "v1.37.4"
+	EtcdVersion       = "v3.7.5"
 )
 
 // lockPoll is the interval between attempts to lock the cache.

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/semver"
 )
 
 func TestAllPartsHaveTheVersionOfTheChangelog(t *testing.T) {
@@ -29,4 +31,22 @@ func TestAllPartsHaveTheVersionOfTheChangelog(t *testing.T) {
 		require.Equal(t, want, find(place[0], place[1]), place[0])
 	}
 	require.Equal(t, find("CHANGELOG.md", "the commit `(.+?)`"), find("Makefile", `\nLAST_RELEASE := (.+)`), "the last release")
+}
+
+func TestReleasesHaveNoOlderLibraryThanTheTests(t *testing.T) {
+	versions := func(file string) map[string]string {
+		text, err := os.ReadFile("../../" + file)
+		require.NoError(t, err)
+		module, err := modfile.Parse(file, text, nil)
+		require.NoError(t, err)
+		all := map[string]string{}
+		for _, r := range module.Require {
+			all[r.Mod.Path] = r.Mod.Version
+		}
+		return all
+	}
+	oldest := versions("go.mod")
+	for path, version := range versions("newest.mod") {
+		require.GreaterOrEqual(t, semver.Compare(version, oldest[path]), 0, "newest.mod has an older %s than go.mod", path)
+	}
 }

@@ -17,6 +17,9 @@ func (p platform) programName() string {
 	return "journald"
 }
 
+// newestLibraries is a flag of the go command. go.mod has older versions, which the importers of this module inherit.
+const newestLibraries = "-modfile=newest.mod"
+
 // compile cross-compiles journald for a platform, and returns the path of the
 // binary. The result is cached, because the archives, the Linux packages and
 // the image all contain the same binary.
@@ -28,7 +31,7 @@ func (r *release) compile(ctx context.Context, p platform) (string, error) {
 	log.Printf("compiling for %s/%s", p.os, p.arch)
 	program := filepath.Join(r.temp, p.os, p.arch, p.programName())
 	env := []string{"CGO_ENABLED=0", "GOWORK=off", "GOOS=" + p.os, "GOARCH=" + p.arch}
-	_, err := output(ctx, env, "go", "build", "-trimpath", "-buildvcs=auto", "-tags", "sigactions",
+	_, err := output(ctx, env, "go", "build", newestLibraries, "-trimpath", "-buildvcs=auto", "-tags", "sigactions",
 		"-ldflags", "-s -w -checklinkname=0 -X main.releaseVersion=v"+r.version,
 		"-o", program, "./cmd/journald")
 	if err != nil {

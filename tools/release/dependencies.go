@@ -70,7 +70,7 @@ func thirdPartyLicenses(ctx context.Context, program string) (text []byte, err e
 	}
 
 	// Ask the go command for the directory with each module's source.
-	args := []string{"list", "-m", "-f", "{{.Path}} {{.Dir}}"}
+	args := []string{"list", newestLibraries, "-m", "-f", "{{.Path}} {{.Dir}}"}
 	for _, module := range info.Deps {
 		args = append(args, module.Path)
 	}

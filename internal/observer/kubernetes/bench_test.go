@@ -130,6 +130,8 @@ type leases int
 func (n leases) object(i, revision int) *coordinationv1.Lease {
 	holder, seconds, now, transitions := "operator", int32(15), metav1.NowMicro(), int32(0)
 	acquired := metav1.NewMicroTime(time.Unix(1_800_000_000, 0))
+	var owned metav1.FieldsV1
+	_ = owned.UnmarshalJSON([]byte(`{"f:spec":{"f:acquireTime":{},"f:holderIdentity":{},"f:leaseDurationSeconds":{},"f:leaseTransitions":{},"f:renewTime":{}}}`)) // it only copies
 	return &coordinationv1.Lease{
 		TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
 		ObjectMeta: metav1.ObjectMeta{
@@ -137,7 +139,7 @@ func (n leases) object(i, revision int) *coordinationv1.Lease {
 			ResourceVersion: strconv.Itoa(revision), CreationTimestamp: metav1.Unix(1_800_000_000, 0),
 			ManagedFields: []metav1.ManagedFieldsEntry{{
 				Manager: "operator", Operation: "Update", APIVersion: "coordination.k8s.io/v1", FieldsType: "FieldsV1",
-				FieldsV1: &metav1.FieldsV1{Raw: []byte(`{"f:spec":{"f:acquireTime":{},"f:holderIdentity":{},"f:leaseDurationSeconds":{},"f:leaseTransitions":{},"f:renewTime":{}}}`)},
+				FieldsV1: &owned,
 			}},
 		},
 		Spec: coordinationv1.LeaseSpec{

@@ -51,13 +51,15 @@ func newTestDecoder(kind Kind, body string) *Decoder {
 
 func newConfigMap(revision string, annotations, data map[string]string) *corev1.ConfigMap {
 	immutable := true
+	var owned metav1.FieldsV1
+	_ = owned.UnmarshalJSON([]byte("{}")) // it only copies
 	return &corev1.ConfigMap{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
 		ObjectMeta: metav1.ObjectMeta{
 			Name: "leaders", Namespace: "flink", ResourceVersion: revision, Generation: 1 << 40, Annotations: annotations,
 			CreationTimestamp: metav1.Unix(1, 0), Labels: map[string]string{"a": "b"}, Finalizers: []string{"f"},
 			ManagedFields: []metav1.ManagedFieldsEntry{
-				{Manager: "m", FieldsV1: &metav1.FieldsV1{Raw: []byte("{}")}}, {Manager: "n", Time: new(metav1.Unix(1_800_000_000, 0))},
+				{Manager: "m", FieldsV1: &owned}, {Manager: "n", Time: new(metav1.Unix(1_800_000_000, 0))},
 			},
 		},
 		Data: data, BinaryData: map[string][]byte{"bin": {0, 255}}, Immutable: &immutable,
