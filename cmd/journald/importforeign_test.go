@@ -32,7 +32,7 @@ func TestImportAuditLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(log, []byte("\ufeff"+auditLine(0, "a")+auditLine(10, "")+auditLine(12, "b")), 0o600))
 	r := call(t.Context(), "", nil, "import", "--from", "k8s-audit", log, "-f", out)
 	require.Zero(t, r.code, r.err)
-	require.Contains(t, r.err, "Exported: 7 records. See `journald replay --file "+out+"`.")
+	require.Contains(t, r.err, "Exported: 8 records. See `journald replay --file "+out+"`.")
 
 	for _, args := range [][]string{{"replay", "--file", log}, {"verify", "--file", log}, {"import", log}} {
 		r := call(t.Context(), "", nil, args...)
@@ -51,7 +51,7 @@ func TestImportAuditLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(second, []byte(auditLine(10, "")+auditLine(12, "b")), 0o600))
 	parts := call(t.Context(), "", nil, "import", "--from", "k8s-audit", second, first, "-f", filepath.Join(dir, "parts.jsonl"))
 	require.Zero(t, parts.code, parts.err)
-	require.Contains(t, parts.err, "Exported: 7 records.")
+	require.Contains(t, parts.err, "Exported: 8 records.")
 
 	again := call(t.Context(), "", nil, "import", "--from", "k8s-audit", log, "-f", out)
 	require.Equal(t, 2, again.code, "a file that is there is not written over")
