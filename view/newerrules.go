@@ -47,4 +47,15 @@ func UntilNewerRules(consume func([]journal.Record) error) func([]journal.Record
 
 // NewestRules returns the highest version of the rules, up to [Rules], that a takeover has stated.
 // It is above [View.Rules] after an older program has acted on an upgraded journal.
-func (v *View) NewestRules() int { return v.stateVersion - oldestSnapshotVersion + 1 }
+func (v *View) NewestRules() int { return rulesOfState(v.stateVersion) }
+
+// RulesOfHash is [View.NewestRules] for a [View.Hash], which may be that of a later release.
+// Each version of the rules raises [Version] by one. The result is 0 for any other text.
+func RulesOfHash(hash string) int {
+	if version := HashVersion(hash); version != 0 {
+		return max(rulesOfState(version), 1)
+	}
+	return 0
+}
+
+func rulesOfState(version int) int { return version - oldestSnapshotVersion + 1 }

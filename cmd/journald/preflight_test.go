@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -11,35 +12,42 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/api"
+	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/view"
 )
 
 func TestValidateAsksTheRunningJournal(t *testing.T) {
 	const (
-		refusal  = "first upgrade all instances to 0.7.0, and run `journald finish-upgrade`"
-		caughtUp = "[+] fold: at record 7"
+		tooOld   = "first upgrade all instances to 0.8.0, and run `journald finish-upgrade`"
+		caughtUp = "[+] log: newest record 7, 104857600 of 1073741824 bytes\n[+] fold: at record 7"
+		valid    = "The configuration is valid"
+		today    = view.Version
 	)
 	ownNATS := []string{"JOURNALD_NATS_URL=nats://nats.example", "JOURNALD_NATS_MAX_BYTES=1GiB"}
 	for name, test := range map[string]struct {
-		fold, copies string
-		viewVersion  int
-		environ      []string
-		code         int
-		says         string
+		checks, copies string
+		viewVersion    int
+		environ        []string
+		code           int
+		says           string
 	}{
-		"rules 9":             {caughtUp, "1", 14, nil, cli.ExitConflict, refusal},
-		"with one's own NATS": {caughtUp, "3", 14, ownNATS, cli.ExitConflict, refusal},
-		"0.5.0 has no copies": {caughtUp, "", 13, nil, cli.ExitConflict, refusal},
-		"rules 10":            {caughtUp, "1", 15, nil, 0, "The configuration is valid"},
-		"a cluster":           {caughtUp, "3", 15, nil, cli.ExitConflict, "replicas can't be lowered from 3 to 1"},
-		"copies of one's own": {caughtUp, "3", 15, ownNATS, 0, "The configuration is valid"},
-		"unknown copies":      {caughtUp, "", 15, nil, 0, "Warning: nats.replicas is not compared"},
-		"a replay":            {"[-] fold: catching up, at record 7", "1", 14, nil, 0, "Warning: this version is not compared"},
+		"rules 10":            {caughtUp, "1", 15, nil, cli.ExitConflict, tooOld},
+		"with one's own NATS": {caughtUp, "3", 15, ownNATS, cli.ExitConflict, tooOld},
+		"0.5.0 has no copies": {caughtUp, "", 13, nil, cli.ExitConflict, tooOld},
+		"today's rules":       {caughtUp, "1", today, nil, 0, valid},
+		"a rollback":          {caughtUp, "1", today + 1, ownNATS, cli.ExitConflict, "so it would not start"},
+		"a cluster":           {caughtUp, "3", today, nil, cli.ExitConflict, "replicas can't be lowered from 3 to 1"},
+		"copies of one's own": {caughtUp, "3", today, ownNATS, 0, valid},
+		"a lower limit":       {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=256MiB"}, 0, valid},
+		"too low a limit":     {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, cli.ExitConflict, "nats.maxStore can't be lowered"},
+		"unknown copies":      {caughtUp, "", today, nil, 0, "Warning: not compared with the running journal: nats.replicas.\n"},
+		"a replay":            {"[-] fold: catching up, at record 7", "1", 14, nil, 0, "Warning: not compared with the running journal: the rules of this version.\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			running := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set(api.CopiesHeader, test.copies)
-				fmt.Fprintf(w, "%s\n[+] view: sequence 7, viewHash %d-%s\nready\n", test.fold, test.viewVersion, strings.Repeat("0", 64))
+				fmt.Fprintf(w, "%s\n[+] view: sequence 7, viewHash %d-%s\nready\n", test.checks, test.viewVersion, strings.Repeat("0", 64))
 			}))
 			defer running.Close()
 			r := call(t.Context(), "", test.environ, "config", "validate", "--server", running.URL, "--timeout", "2s")
@@ -52,9 +60,19 @@ func TestValidateAsksTheRunningJournal(t *testing.T) {
 
 // The next release reads these answers too.
 func TestValidateUnderstandsThisServer(t *testing.T) {
-	r := call(t.Context(), "", nil, "config", "validate", "--server", serve(t).url)
-	require.Zero(t, r.code, r.err)
-	require.NotContains(t, r.err, "Warning")
+	s := serve(t)
+	_, port, err := net.SplitHostPort(strings.TrimPrefix(s.url, "http://"))
+	require.NoError(t, err)
+	for _, server := range [][]string{{s.url}, {"self", "--insecure", "--listen", ":" + port}} {
+		r := call(t.Context(), "", []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, append([]string{"config", "validate", "--server"}, server...)...)
+		require.Zero(t, r.code, r.err)
+		require.NotContains(t, r.err, "Warning")
+	}
+}
+
+func TestValidateDoesNotBlockTheRepairOfAServerThatIsDown(t *testing.T) {
+	r := call(t.Context(), "", nil, "config", "validate", "--server", "self", "--listen", testenv.FreeAddresses(t, 1)[0], "--timeout", "300ms")
+	requireExit(t, r, 0, "Warning: not compared with the running journal: the rules of this version, nats.replicas.")
 }
 
 func TestValidateRefusesAServerThatIsNoHTTPURL(t *testing.T) {

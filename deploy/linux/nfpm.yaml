@@ -40,4 +40,4 @@ rpm:
   buildhost: localhost
 overrides:
   rpm:
-    depends: [/usr/sbin/useradd]
+    depends: [/usr/sbin/useradd, bash, util-linux]

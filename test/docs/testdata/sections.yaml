@@ -124,7 +124,7 @@ operations/security.md:
 operations/troubleshooting.md:
   Troubleshooting: [test/docs.TestTroubleshooting]
 operations/upgrade.md:
-  The way forward: [cmd/journald.TestFinishUpgrade]
+  The way forward: [cmd/journald.TestValidateNamesWhatAnUpgradeChangesHere, cmd/journald.TestFinishUpgrade]
 reference/access-control.md:
   Two teams: [test/docs.TestTwoTeams]
   Verified senders: [test/docs.TestSecurity]

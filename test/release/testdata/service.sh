@@ -38,6 +38,28 @@ systemctl is-enabled $unit
 grep edited $config
 until journald get leaders | grep web-1; do sleep 1; done
 
+# An upgrade that would not start leaves the server running, and says so.
+before=$(property MainPID)
+echo 'unknown: key' >>$config
+dpkg --install dist/*_"$arch".deb 2>&1 | tee refused.log
+grep -F 'Its next start' refused.log
+test "$(property MainPID)" = "$before"
+sed -i '/unknown: key/d' $config
+
+# The check has the variables and the flags of a drop-in, without which this file is invalid.
+sed -i 's/^listen: .*/listen: ":8086"/' $config
+mkdir /etc/systemd/system/$unit.service.d
+for line in 'Environment=JOURNALD_INSECURE=true' 'ExecStart=\nExecStart=/usr/bin/journald serve --insecure'; do
+  printf '[Service]\n%b\n' "$line" >/etc/systemd/system/$unit.service.d/open.conf
+  systemctl daemon-reload
+  systemctl restart $unit
+  before=$(property MainPID)
+  dpkg --install dist/*_"$arch".deb 2>&1 | tee accepted.log
+  fails grep Warning accepted.log
+  test "$(property MainPID)" != "$before"
+done
+rm -r /etc/systemd/system/$unit.service.d
+
 dpkg --purge $unit
 test "$(property ActiveState)" = inactive
 fails test -e $config

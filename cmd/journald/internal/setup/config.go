@@ -73,12 +73,14 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "validate [FILE]",
-		Short: "List all problems of a configuration",
-		Long: "List all problems of a configuration. With the flag --server, also refuse a running journal whose\n" +
-			"rules are too old for a rolling upgrade to this version, and for an embedded cluster a nats.replicas\n" +
-			"that is lower than its number of copies. --server takes journald's HTTP URL. This sends no credentials\n" +
-			"and verifies no certificate, and a server that does not answer within --timeout only causes a warning.",
-		Example: "  journald config validate journald.yaml",
+		Short: "Check a configuration, or an upgrade to this version",
+		Long: "List all problems of a configuration. With the flag --server, also check whether this program can take\n" +
+			"the place of the running server, and name what an upgrade changes for this installation. --server takes\n" +
+			"journald's HTTP URL, or self for the address in the configuration.\n\n" +
+			"It exits with 5 if the program would not start or would harm the journal: the journal's rules are too\n" +
+			"new or too old, or nats.replicas or nats.maxStore is too low. All else is a warning, also a server that\n" +
+			"does not answer within --timeout. Only the check of the targets needs an identity that may read them.",
+		Example: "  journald config validate journald.yaml\n  journald config validate journald.yaml --server https://journald.example:8086",
 		Args:    fileArgument(&file),
 		RunE: func(c *cobra.Command, _ []string) error {
 			effective, err := config.Load(p.ConfigSources(c, file))
@@ -91,8 +93,12 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 			}
 
 			if c.Flags().Changed("server") {
-				if err := checkRunningJournal(c.Context(), p.Err, remote, &effective.NATS); err != nil {
+				warnings, err := checkRunningJournal(c.Context(), remote, &effective.Config)
+				if err != nil {
 					return err
+				}
+				for _, warning := range warnings {
+					fmt.Fprintf(p.Err, "Warning: %s\n", warning)
 				}
 			}
 

@@ -38,5 +38,8 @@ func newProbe() *cobra.Command {
 
 // probeTransport accepts any certificate, as a kubelet does. Its requests have no credentials.
 func probeTransport() *http.Transport {
-	return &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true} //nolint:gosec // see above
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // see above
+	transport.Proxy, transport.DisableKeepAlives = nil, true
+	return transport
 }
