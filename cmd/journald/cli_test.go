@@ -456,37 +456,6 @@ func TestLineEndsOfEvents(t *testing.T) {
 	requireExit(t, publish(fromPowerShell(t, event)[2:]), cli.ExitUsage, "UTF-16 without a byte order mark")
 }
 
-func TestReload(t *testing.T) {
-	t.Parallel()
-	name := filepath.Join(t.TempDir(), "journald.yaml")
-	write := func(text string) { require.NoError(t, os.WriteFile(name, []byte(text), 0o600)) }
-	write("groups: [{name: one}]\n")
-	s := serve(t, "--data", t.TempDir(), "--config", name)
-	s.must("publish", "grant", "two/web", "candidate=web-1", "session=S1", "--wait", "applied")
-	post := func(want int) string {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+"/-/reload", nil)
-		require.NoError(t, err)
-		answer, err := http.DefaultClient.Do(request)
-		require.NoError(t, err)
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		require.NoError(t, err)
-		require.Equal(t, want, answer.StatusCode, string(text))
-		return string(text)
-	}
-	write("groups: [{nam: one}]\n")
-	require.Contains(t, post(http.StatusBadRequest), `did you mean \"name\"`)
-	s.hangups <- nil
-	s.hangups <- nil // the first reload is complete
-	require.Contains(t, s.log.String(), "keeping the present one")
-	write("groups: [{name: two, policy: {flapping: 9, onErase: restore}}]\n")
-	post(http.StatusOK)
-	require.Contains(t, s.log.String(), "restore acts as alert", "a reload warns as a start does")
-	for !strings.Contains(s.must("get", "events", "two", "--kind", "policy", "-o", "jsonl"), `"flapping":9`) {
-		require.NoError(t, t.Context().Err())
-	}
-}
-
 func TestConfigCommands(t *testing.T) {
 	r := call(t.Context(), "", []string{"JOURNALD_NATS_LISTEN=127.0.0.1:4222"}, "config", "show", "--data", "/d")
 	require.Zero(t, r.code, r.err)

@@ -164,3 +164,12 @@ const (
 type Removal struct {
 	Removed string `json:"removed"`
 }
+
+// Reloaded is the response to a reload of the configuration.
+type Reloaded struct {
+	Reloaded bool `json:"reloaded"`
+	// NeedRestart has the keys that differ from those at the start, and are not in force.
+	NeedRestart []string `json:"needRestart,omitempty"`
+	// HeldBack has the new or changed targets whose connection depends on such a key, as GROUP/TARGET.
+	HeldBack []string `json:"heldBack,omitempty"`
+}

@@ -23,7 +23,7 @@ import (
 // backend is a row of the table. Its checks read no file and use no network, so
 // that a configuration can be validated on any machine.
 type backend struct {
-	name string // its key below "observe" in the configuration
+	name string // its key below "observe" in the configuration, and that of its connection
 
 	checkObserver func(*config.Observe) error
 	observe       func(*config.Config, *slog.Logger) (projector.Observer, error)

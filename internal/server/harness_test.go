@@ -54,7 +54,7 @@ type options struct {
 	bucket             chan struct{} // the built-in bucket can be written once it is closed; nil: at once
 	size               func(context.Context) (server.JournalSize, error)
 	initialView        func(*harness) *view.View // initial view of the projector; nil: empty
-	reload             func(context.Context) error
+	reload             func(context.Context) (*api.Reloaded, error)
 	access             *access.Control
 	changingAccess     *atomic.Pointer[access.Control] // in place of access
 	hasApprovals       bool

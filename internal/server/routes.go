@@ -191,7 +191,8 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 		return api.NewError(http.StatusConflict, "no-file",
 			"this instance runs without a configuration file")
 	}
-	if err := s.opts.Reload(r.Context()); err != nil {
+	result, err := s.opts.Reload(r.Context())
+	if err != nil {
 		detail := err.Error()
 		if !errors.Is(err, api.ErrCredentialFiles) {
 			detail = "the configuration in force stays: " + detail
@@ -200,6 +201,6 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) error {
 		refusal.Cause = err
 		return refusal
 	}
-	writeJSON(w, http.StatusOK, map[string]bool{"reloaded": true})
+	writeJSON(w, http.StatusOK, result)
 	return nil
 }

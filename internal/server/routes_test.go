@@ -204,7 +204,7 @@ func TestGroupsArePaged(t *testing.T) {
 func TestReload(t *testing.T) {
 	t.Parallel()
 	var fail error
-	h := start(t, options{reload: func(context.Context) error { return fail }})
+	h := start(t, options{reload: func(context.Context) (*api.Reloaded, error) { return &api.Reloaded{Reloaded: true}, fail }})
 	require.Equal(t, http.StatusOK, h.do("POST", "/-/reload", "", "").status)
 	fail = errors.New("journald.yaml:3: lissten: is no key")
 	a := h.do("POST", "/-/reload", "", "")
