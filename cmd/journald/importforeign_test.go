@@ -32,7 +32,7 @@ func TestImportAuditLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(log, []byte("\ufeff"+auditLine(0, "a")+auditLine(10, "")+auditLine(12, "b")), 0o600))
 	r := call(t.Context(), "", nil, "import", "--from", "k8s-audit", log, "-f", out)
 	require.Zero(t, r.code, r.err)
-	require.Contains(t, r.err, "Exported: 8 records. See `journald replay --file "+out+"`.")
+	require.Contains(t, r.err, "Exported: 7 records. See `journald replay --file "+out+"`.")
 
 	for _, args := range [][]string{{"replay", "--file", log}, {"verify", "--file", log}, {"import", log}} {
 		r := call(t.Context(), "", nil, args...)
@@ -51,7 +51,7 @@ func TestImportAuditLog(t *testing.T) {
 	require.NoError(t, os.WriteFile(second, []byte(auditLine(10, "")+auditLine(12, "b")), 0o600))
 	parts := call(t.Context(), "", nil, "import", "--from", "k8s-audit", second, first, "-f", filepath.Join(dir, "parts.jsonl"))
 	require.Zero(t, parts.code, parts.err)
-	require.Contains(t, parts.err, "Exported: 8 records.")
+	require.Contains(t, parts.err, "Exported: 7 records.")
 
 	again := call(t.Context(), "", nil, "import", "--from", "k8s-audit", log, "-f", out)
 	require.Equal(t, 2, again.code, "a file that is there is not written over")
@@ -153,4 +153,13 @@ func TestHistoryOfAnUnseenEnd(t *testing.T) {
 	require.Zero(t, r.code, r.err)
 	r = call(t.Context(), "", nil, "history", "n/leases/l", "--file", file)
 	require.Regexp(t, `<2m0s .*lost leadership: the log does not show when or why`, r.out, r.err)
+}
+
+func TestImportedHistoryWithAnUnknownPeriodHasNoUpgradeToFinish(t *testing.T) {
+	t.Parallel()
+	const history = `[[1,2,"r","2026-08-01T03:00:00Z","pg-1"],[2,3,"r"],[3,4,"r","2026-08-01T04:00:00Z","pg-2"]]`
+	data := filepath.Join(t.TempDir(), "data")
+	r := call(t.Context(), history, nil, "import", "--from", "patroni-history", "--group", "pg", "-", "--data", data)
+	require.Zero(t, r.code, r.err)
+	requireExit(t, serve(t, "--data", data).run("finish-upgrade", "--dry-run"), 0, "no upgrade to finish")
 }

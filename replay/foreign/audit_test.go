@@ -381,7 +381,7 @@ func TestPatroni(t *testing.T) {
 	require.Len(t, l.Notes(), 2)
 	require.Contains(t, l.Notes()[0], "1 entry does not say when")
 	require.Equal(t, []string{
-		"0 takeover", "0 join pg-1", "0 grant leader to pg-1", "0 confirm leader at pg-1",
+		"0 join pg-1", "0 grant leader to pg-1", "0 confirm leader at pg-1",
 		"3600.5 revoke leader: timeline 3 ended", "3600.5 join pg-2", "3600.5 grant leader to pg-2", "3600.5 confirm leader at pg-2",
 		"7200 revoke leader: timeline 4 ended", "7200 grant leader to pg-1", "7200 confirm leader at pg-1",
 	}, describeRecords(t, l))
@@ -414,7 +414,7 @@ func TestFormsOfPatroniHistory(t *testing.T) {
 		l, err := foreign.Patroni(strings.NewReader(text), "pg")
 		require.NoError(t, err, text)
 		require.Equal(t, []string{
-			"0 takeover", "0 join a", "0 grant leader to a", "0 confirm leader at a",
+			"0 join a", "0 grant leader to a", "0 confirm leader at a",
 			"0 revoke leader: timeline 2 ended: r", "0 join b", "0 grant leader to b", "0 confirm leader at b",
 		}, describeRecords(t, l), text)
 		require.Contains(t, strings.Join(l.Notes(), "\n"), note)
@@ -466,7 +466,7 @@ func TestRenewalsNeedNoMemory(t *testing.T) {
 	r := &renewalLog{heapAfter: map[int]uint64{few: 0, many: 0}}
 	l, err := foreign.Audit(r)
 	require.NoError(t, err)
-	require.EqualValues(t, 5, l.Last(), "takeover, join, grant, confirm, and an observation at the end")
+	require.EqualValues(t, 4, l.Last(), "join, grant, confirm, and an observation at the end")
 	require.Less(t, r.heapAfter[many], r.heapAfter[few]+1<<20, "in bytes")
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
@@ -166,6 +167,7 @@ func (l *lockState) addUnknown(since, until time.Time) {
 		}
 	}
 	for _, component := range components {
+		l.rules = feature.ObserverNotes
 		note := journal.Watch{Target: l.source, Gap: true, Since: since, Reason: l.doubt}
 		l.addEvent(since, l.name.namespace, component, new(note))
 		if note.Until = until; !until.IsZero() {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/journal"
@@ -70,6 +71,10 @@ type journalBuilder struct {
 	source string // format of the log, used in the events' ids and sources
 	events []timedEvent
 	terms  int // number of terms so far; part of the session names
+
+	// rules is set if the events need more than the legacy rules, which ignore
+	// interruptions. The journal then begins with a takeover.
+	rules feature.Feature
 
 	longestLapsed time.Duration // the longest lease that has expired
 
@@ -135,10 +140,14 @@ func (b *journalBuilder) build(notes []string) (*Log, error) {
 	// The sort is stable so that a join, its grant and its confirm, which
 	// have the same time, stay in that order.
 	slices.SortStableFunc(b.events, func(x, y timedEvent) int { return x.at.Compare(y.at) })
-	if len(b.events) > 0 {
-		// A server would take older rules for those of an instance that may return, and keep them until an admin finishes the upgrade.
-		takeover := &journal.Takeover{Instance: b.source, Rules: view.Rules, Needs: upgrade.Needs(view.Rules)}
+	if b.rules != 0 {
+		takeover := &journal.Takeover{Instance: b.source, Rules: int(b.rules)}
 		b.events = slices.Insert(b.events, 0, timedEvent{at: b.events[0].at, data: takeover})
+
+		// The events are written for those rules, and today's would hide some of their gaps. But a server would take
+		// them for the rules of an instance that may return, and keep them until an admin finishes the upgrade.
+		today := &journal.Takeover{Instance: b.source, Rules: view.Rules, Needs: upgrade.Needs(view.Rules)}
+		b.events = append(b.events, timedEvent{at: b.latestTime(), data: today})
 	}
 
 	l := &Log{notes: notes, records: make([]journal.Record, 0, len(b.events))}

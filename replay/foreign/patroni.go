@@ -10,6 +10,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 
+	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/journal"
 )
@@ -111,6 +112,7 @@ func Patroni(in io.Reader, group string) (*Log, error) {
 // if until is set. It has the name of Patroni's observer, so that the observer
 // ends an open one when it continues the journal.
 func (b *journalBuilder) addInterruption(group string, since, until time.Time) {
+	b.rules = feature.ObservedElections
 	b.addEvent(latest(since, until), group, "", &journal.Watch{Target: "patroni", Gap: true, Since: since, Until: until})
 }
 
