@@ -41,8 +41,8 @@ until journald get leaders | grep web-1; do sleep 1; done
 # An upgrade that would not start leaves the server running, and says so.
 before=$(property MainPID)
 echo 'unknown: key' >>$config
-dpkg --install dist/*_"$arch".deb 2>&1 | tee refused.log
-grep -F 'Its next start' refused.log
+dpkg --install dist/*_"$arch".deb 2>&1 | tee /tmp/refused.log
+grep -F 'Its next start' /tmp/refused.log
 test "$(property MainPID)" = "$before"
 sed -i '/unknown: key/d' $config
 
@@ -54,8 +54,8 @@ for line in 'Environment=JOURNALD_INSECURE=true' 'ExecStart=\nExecStart=/usr/bin
   systemctl daemon-reload
   systemctl restart $unit
   before=$(property MainPID)
-  dpkg --install dist/*_"$arch".deb 2>&1 | tee accepted.log
-  fails grep Warning accepted.log
+  dpkg --install dist/*_"$arch".deb 2>&1 | tee /tmp/accepted.log
+  fails grep Warning /tmp/accepted.log
   test "$(property MainPID)" != "$before"
 done
 rm -r /etc/systemd/system/$unit.service.d
