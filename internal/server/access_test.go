@@ -224,6 +224,11 @@ func TestForeignHostOfABrowser(t *testing.T) {
 	}{
 		{"other.example", http.Header{"User-Agent": {"curl/8"}}, 200},
 		{"other.example", http.Header{"User-Agent": {"node"}, "Accept-Language": {"*"}, "Sec-Fetch-Mode": {"cors"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"node"}, "Accept-Language": {"*"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"Deno/2.5.0"}, "Accept-Language": {"*"}}, 200},
+		{"other.example", http.Header{"User-Agent": {"node"}, "Accept-Language": {"en-US,en;q=0.5"}}, 421},
+		{"other.example", http.Header{"User-Agent": {"node"}, "Accept-Language": {"*"}, "Origin": {"null"}}, 421},
+		{"other.example", http.Header{"User-Agent": {"Mozilla/5.0"}, "Accept-Language": {"*"}}, 421},
 		{"other.example", http.Header{"User-Agent": {"Mozilla/5.0 (Windows NT) WindowsPowerShell/5.1"}}, 200},
 		{"other.example", http.Header{"User-Agent": {"Mozilla/5.0"}}, 421},
 		{"other.example", http.Header{"User-Agent": {"curl/8"}, "Accept-Language": {""}}, 421},

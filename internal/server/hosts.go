@@ -35,12 +35,21 @@ func (s *Server) checkHost(h http.Handler) http.Handler {
 	})
 }
 
-// isFromBrowser goes by headers that a page can't remove. Over plain HTTP a browser sends no Sec-Fetch headers, and a page
-// may replace its User-Agent, which leaves Accept-Language. Node's fetch sends that too, but with a lone Sec-Fetch-Mode.
+// isFromBrowser knows every write of a page by its Origin, which a page can neither remove nor change.
+//
+// A read from the page's own name has none, and over plain HTTP no Sec-Fetch headers either. That leaves the User-Agent, which
+// only some browsers let a page replace, and Accept-Language. A page that disguises both can't be told from a program.
 func isFromBrowser(r *http.Request) bool {
 	has := func(name string) bool { return r.Header[name] != nil }
-	return has("Origin") || has("Sec-Fetch-Site") || (has("Accept-Language") && !has("Sec-Fetch-Mode")) ||
-		(strings.HasPrefix(r.UserAgent(), "Mozilla/") && !strings.Contains(r.UserAgent(), "PowerShell"))
+	switch {
+	case has("Origin"), has("Sec-Fetch-Site"):
+		return true
+	case strings.HasPrefix(r.UserAgent(), "Mozilla/") && !strings.Contains(r.UserAgent(), "PowerShell"):
+		return true
+	case has("Sec-Fetch-Mode"): // only Node's fetch sends it without Sec-Fetch-Site
+		return false
+	}
+	return has("Accept-Language") && r.Header.Get("Accept-Language") != "*" // the fetch of Node and Deno accepts any language
 }
 
 // isOnLoopback reports whether a request has reached a loopback address.
