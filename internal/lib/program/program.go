@@ -24,6 +24,14 @@ type Program struct {
 	OmitOutput bool
 }
 
+type onStartKey struct{}
+
+// WithOnStart returns a context under which [Program.Run] tells the id of each process that it has started.
+// On Unix that is also the id of its process group.
+func WithOnStart(ctx context.Context, onStart func(pid int)) context.Context {
+	return context.WithValue(ctx, onStartKey{}, onStart)
+}
+
 // Find returns an error if a command's program does not exist. The program is a
 // path with a slash, or a name that is looked up in PATH.
 func Find(command []string) error {
@@ -76,6 +84,9 @@ func (p Program) Output(ctx context.Context) (string, error) {
 	_ = sink.Close() // the program has its own copy, and nothing was written to this one
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", p.name(), err)
+	}
+	if onStart, isSet := ctx.Value(onStartKey{}).(func(int)); isSet {
+		onStart(cmd.Process.Pid)
 	}
 	if err = cmd.Wait(); err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		err = output.awaitEnd(ctx)

@@ -114,8 +114,8 @@ type parent struct {
 	will            []byte
 }
 
-// meetParent opens the pipes that an argument names, and reads the will.
-func meetParent(pipes string) (*parent, error) {
+// openParent opens the pipes that an argument names.
+func openParent(pipes string) (*parent, error) {
 	var orders, reports uintptr
 	if _, err := fmt.Sscanf(pipes, pipesFormat, &orders, &reports); err != nil {
 		return nil, errNoParent
@@ -126,7 +126,15 @@ func meetParent(pipes string) (*parent, error) {
 	dropped := make(chan os.Signal, 1)
 	signal.Notify(dropped, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
 	Notify(dropped)
+	return p, nil
+}
 
+// meetParent also reads the first order and the will of a [Job].
+func meetParent(pipes string) (*parent, error) {
+	p, err := openParent(pipes)
+	if err != nil {
+		return nil, err
+	}
 	if binary.Read(p.orders, binary.NativeEndian, &p.first) != nil {
 		return nil, errNoParent
 	}

@@ -9,8 +9,8 @@
 // Deadlines are readings of a clock that both share, so a message that was held up
 // can't prolong anything. On Linux the kernel in turn guards the guard.
 //
-// [Work] is for a program that runs by itself, as beside `journald agent`. Its guard
-// gets the same deadlines, but calls a hook in place of the signals.
+// [Work] is for a program that runs by itself, as beside `journald agent`. One guard
+// gets the same deadlines for all terms of an agent, but calls a hook in place of the signals.
 package job
 
 import (

@@ -17,7 +17,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
-// post is a file that the guard of a [Work] keeps locked for as long as it may call its hook. A process
+// post is a file that the process of a [WorkGuard] keeps locked for as long as it may call its hook. A process
 // that waits for the lock knocks, by making the file longer. The zero value stands for no file.
 type post struct{ *os.File }
 

@@ -4,180 +4,167 @@ package job
 
 import (
 	"context"
-	"encoding/binary"
-	"errors"
-	"os"
-	"strconv"
-	"sync/atomic"
+	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/bootclock"
-	"github.com/leadership-journal/journald/internal/lib/retry"
-	"github.com/leadership-journal/journald/internal/lib/sleep"
+	"github.com/leadership-journal/journald/internal/lib/program"
 )
 
-const minRetryWait, maxRetryWait = 100 * time.Millisecond, 5 * time.Second
+// patience is the longest time for which a guard that is frozen or missing holds up a hook, or the exit.
+const patience = time.Second
 
-// Guard starts the guard, and replaces one that is killed. Call it before the work begins, and end after
-// the last attempt to stop it. Unless the work has stopped, the guard goes on with further attempts.
-func (w *Work) Guard() (end func(hasStopped bool)) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var isDismissed atomic.Bool
-	g, err := w.startGuard()
-	done := make(chan struct{})
+// WorkGuard is the agent's side of the one guard of all its terms. The guard's process exists for as
+// long as it has a term to watch, and is replaced if it dies.
+//
+// The methods only change the terms, and one goroutine, the feeder, tells the guard. So no term waits for another.
+type WorkGuard struct {
+	owner  string
+	logger *slog.Logger
+
+	wake   chan struct{} // tells the feeder of a change
+	stop   context.CancelFunc
+	closed chan struct{} // the feeder has ended
+
+	mu      sync.Mutex
+	terms   map[uint64]*term // until the guard reports that it is done with them
+	lastID  uint64
+	fed     chan struct{} // is closed when the guard can read the changes so far
+	process *guardProcess // nil while there is none
+}
+
+// term is a [Work] with its latest order, which the mutex protects together with the flags.
+type term struct {
+	Work
+	order     workOrder
+	isChanged bool          // since the last order was sent
+	isKnown   bool          // the present guard has its will
+	done      chan struct{} // no guard calls its hook any more
+}
+
+// NewWorkGuard returns a guard without terms. owner is the same after a restart; see [AwaitGuards].
+func NewWorkGuard(owner string, logger *slog.Logger) *WorkGuard {
+	ctx, stop := context.WithCancel(context.Background())
+	g := &WorkGuard{
+		owner: owner, logger: logger, stop: stop, terms: map[uint64]*term{},
+		wake: make(chan struct{}, 1), closed: make(chan struct{}), fed: make(chan struct{}),
+	}
 	go func() {
-		defer close(done)
-		for {
-			if err == nil {
-				err = g.feed(ctx, &isDismissed)
-			}
-			if err == nil {
-				return
-			}
-			w.Logger.Error("the agent has no guard, so the work would outlast its death", "error", err)
-			if !sleep.For(ctx, time.Second) {
-				return
-			}
-			if g, err = w.startGuard(); err == nil {
-				w.Logger.Info("the agent has a guard again")
-			}
-		}
+		defer close(g.closed)
+		g.keepProcess(ctx)
 	}()
+	return g
+}
+
+// Close ends the orders, and gives the guard a moment to exit. One that still has a hook to call stays.
+func (g *WorkGuard) Close() {
+	g.stop()
+	isClosedWithin(g.closed, patience)
+}
+
+// Watch adds a term. Call it before the work begins, and end after the last attempt to stop it.
+// Unless the work has stopped, the guard goes on with further attempts.
+func (g *WorkGuard) Watch(w Work) (end func(hasStopped bool)) {
+	if previous := g.termOf(w.Name); previous != nil {
+		g.dismiss(previous)
+	}
+	t := &term{Work: w, done: make(chan struct{})}
+	isClosedWithin(g.change(t, func(o *workOrder) {
+		g.lastID++
+		o.ID, g.terms[g.lastID] = g.lastID, t
+	}), patience)
+
 	return func(hasStopped bool) {
-		isDismissed.Store(hasStopped)
-		cancel()
-		<-done
-	}
-}
-
-// workGuard is the parent's side of a guard.
-type workGuard struct {
-	*Work
-	process         *os.Process
-	orders, reports *os.File
-	post            post
-}
-
-func (w *Work) startGuard() (g *workGuard, err error) {
-	g = &workGuard{Work: w}
-	if g.post, err = newPost(w.Owner); err != nil {
-		w.Logger.Warn("a restarted agent would not wait for this one's guard", "error", err)
-	}
-	defer g.post.close() // the guard keeps the lock
-	var args []string
-	var files []uintptr
-	if g.post.File != nil {
-		args, files = []string{strconv.Itoa(int(g.post.Fd())), g.post.Name()}, []uintptr{g.post.Fd()}
-	}
-	if g.process, g.orders, g.reports, err = startGuard(WorkGuardCommand, args, os.Environ(), files...); err != nil {
-		g.post.remove()
-		return nil, err
-	}
-	sendWill(g.send, g.order(), w.Will)
-	return g, nil
-}
-
-func (g *workGuard) send(value any) { _ = binary.Write(g.orders, binary.NativeEndian, value) } // a lost guard shows in feed
-
-// order holds the guard back while this process runs, since that stops the work itself when the lease runs low.
-func (g *workGuard) order() order {
-	o := g.Lease.deadlines()
-	o.StopAt = max(o.StopAt, bootclock.Now()+4*g.Lease.feedEvery())
-	return o
-}
-
-// feed sends orders until ctx or the guard ends. It fails if the guard was killed.
-func (g *workGuard) feed(ctx context.Context, isDismissed *atomic.Bool) error {
-	ended := make(chan error, 1)
-	go func() { ended <- g.wait() }()
-	defer func() { _ = g.orders.Close() }() // a pipe has nothing to flush
-	ticker := time.NewTicker(g.Lease.feedEvery())
-	defer ticker.Stop()
-	for {
-		select {
-		case err := <-ended:
-			return err
-		case <-ticker.C:
-			_ = g.orders.SetWriteDeadline(time.Now().Add(g.Lease.feedEvery())) // a frozen guard lets the pipe fill up
-			g.send(g.order())
-		case <-ctx.Done():
-			if isDismissed.Load() {
-				g.dismiss(ended)
-			}
-			return nil
+		stage := stageAbandoned
+		if hasStopped {
+			stage = stageStopped
 		}
+		g.change(t, func(o *workOrder) { o.Stage = stage })
 	}
 }
 
-func (g *workGuard) wait() error {
-	var isStopping bool
-	if binary.Read(g.reports, binary.NativeEndian, &isStopping) == nil {
-		g.OnStop()
+// Start calls the hook that starts a watched work, and that takes at most timeout.
+//
+// A hook that is cut short, by ctx or by the guard, may have passed its task to another process, which
+// then starts the work after it was stopped. So the guard stops it once more when the timeout is over.
+func (g *WorkGuard) Start(ctx context.Context, name string, timeout time.Duration, hook func(context.Context) error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-	state, err := g.process.Wait()
-	g.post.remove()
-	if err = errors.Join(err, g.reports.Close()); err == nil && !state.Success() {
-		err = errors.New("the guard has ended: " + state.String())
-	}
+	t := g.termOf(name)
+	begin := func(o *workOrder) { o.RepeatAt = bootclock.Now() + timeout }
+	isClosedWithin(g.change(t, begin), patience)
+	g.change(t, begin) // the timeout counts from here
+
+	err := hook(program.WithOnStart(ctx, func(group int) {
+		g.change(t, func(o *workOrder) { o.HookGroup = int32(group) }) //nolint:gosec // a pid
+	}))
+	isCutShort := err != nil && ctx.Err() != nil
+	isClosedWithin(g.change(t, func(o *workOrder) {
+		o.HookGroup = 0
+		if !isCutShort {
+			o.RepeatAt = 0
+		}
+	}), patience)
 	return err
 }
 
-// dismiss waits for the guard, whose hook must not stop the work of a later term.
-func (g *workGuard) dismiss(ended <-chan error) {
-	_, whole := g.Lease()
-	frozen := time.AfterFunc(whole, func() { _ = g.process.Kill() }) // it may just have ended
-	defer frozen.Stop()
-	_ = g.orders.SetWriteDeadline(time.Time{}) // the kill ends the write
-	g.send(order{IsLast: true})
-	if err := <-ended; err != nil {
-		g.Logger.Warn("the guard did not end by itself", "error", err)
+// dismiss returns when no guard will call the hook of a term, since that would stop the work of the next one.
+func (g *WorkGuard) dismiss(t *term) {
+	g.change(t, func(o *workOrder) { o.Stage = stageDismissed })
+	if _, whole := t.Lease(); isClosedWithin(t.done, whole) {
+		return
 	}
+	g.logger.Warn("the guard is frozen or its hook hangs, so it is replaced", "component", t.Name)
+	g.mu.Lock()
+	if g.process != nil && t.isKnown {
+		g.process.kill()
+	}
+	g.mu.Unlock()
+	<-t.done
 }
 
-// GuardWork is the work of the guard's process, which must exit afterwards. If its parent dies or misses a deadline,
-// it calls stop until that succeeds, or until the parent or its successor has taken over.
-func GuardWork(args []string, stop func(will []byte) bool) error {
-	if len(args) == 0 {
-		return errNoParent
-	}
-	own := inheritedPost(args[1:])
-	p, err := meetParent(args[0])
-	if err != nil {
-		return err
-	}
-	defer own.remove()
-	orders := p.follow(func(order) {})
-	if awaitDeadline(p.first, orders) {
-		return nil
-	}
-	p.report(true)
-
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	parentIsDone := make(chan struct{})
-	go func() {
-		defer close(parentIsDone)
-		if saysGoodbye(orders) {
-			cancel()
-		}
-	}()
-	own.takeKnock() // one from before may be that of a process that is gone
-	for range retry.Backoff(ctx, minRetryWait, maxRetryWait) {
-		if stop(p.will) || own.takeKnock() {
-			break
+func (g *WorkGuard) termOf(name string) *term {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, t := range g.terms {
+		if t.Name == name {
+			return t
 		}
 	}
-	<-parentIsDone // a frozen one stops the work again when it wakes, so the post must keep its successor out
 	return nil
 }
 
-// awaitDeadline also returns when the parent dies or says goodbye.
-func awaitDeadline(last order, orders <-chan order) (saidGoodbye bool) {
-	for isOpen := true; isOpen && !last.IsLast && bootclock.Now() < last.StopAt; {
-		select {
-		case last, isOpen = <-orders:
-		case <-time.After(min(checkEvery, last.StopAt-bootclock.Now())):
-		}
+// change edits a term's order under the mutex.
+func (g *WorkGuard) change(t *term, edit func(*workOrder)) (fed <-chan struct{}) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	edit(&t.order)
+	t.isChanged = true
+	g.wakeFeeder()
+	return g.fed
+}
+
+func (g *WorkGuard) wakeFeeder() {
+	select {
+	case g.wake <- struct{}{}:
+	default:
 	}
-	return last.IsLast
+}
+
+// forget needs the mutex.
+func (g *WorkGuard) forget(t *term) {
+	delete(g.terms, t.order.ID)
+	close(t.done)
+	g.wakeFeeder()
+}
+
+func isClosedWithin(c <-chan struct{}, d time.Duration) bool {
+	select {
+	case <-c:
+		return true
+	case <-time.After(d):
+		return false
+	}
 }

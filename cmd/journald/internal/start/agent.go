@@ -136,7 +136,7 @@ func runAgent(ctx context.Context, r *cli.Remote, settings *agent.LoadedConfig) 
 	options := settings.Options(journal, logger)
 	options.Stopped = true // StopPreviousRun has succeeded above
 	if isGuarded {
-		options.Guard = newGuard(logger, settings)
+		defer addGuard(&options, logger, settings).Close()
 	}
 	a, err := agent.New(options)
 	if err != nil {

@@ -34,12 +34,18 @@ func awaitGuards(ctx context.Context, logger *slog.Logger, s *agent.LoadedConfig
 	})
 }
 
-func newGuard(logger *slog.Logger, s *agent.LoadedConfig) agent.Guard {
-	return func(n agent.Notice, lease func() (left, whole time.Duration), onStop func()) func(bool) {
+// addGuard puts the terms of an agent, and its calls of onGranted, under one guard.
+func addGuard(o *agent.Options, logger *slog.Logger, s *agent.LoadedConfig) *job.WorkGuard {
+	guard := job.NewWorkGuard(guardOwner(s), logger)
+	o.Guard = func(n agent.Notice, lease func() (left, whole time.Duration), onStop func()) func(bool) {
 		will, _ := json.Marshal(agentWill{s.Hooks.OnRevoked, s.OmitOutput, s.Log, n}) // its texts were read as UTF-8
-		work := job.Work{Owner: guardOwner(s), Lease: lease, Will: will, OnStop: onStop, Logger: logger.With("component", n.Component)}
-		return work.Guard()
+		return guard.Watch(job.Work{Name: n.Component, Lease: lease, Will: will, OnStop: onStop})
 	}
+	onGranted, timeout := o.OnGranted, time.Duration(s.Hooks.OnGranted.Timeout)
+	o.OnGranted = func(ctx context.Context, n agent.Notice) error {
+		return guard.Start(ctx, n.Component, timeout, func(ctx context.Context) error { return onGranted(ctx, n) })
+	}
+	return guard
 }
 
 // AgentGuard is the process of an agent's guard.
