@@ -72,6 +72,7 @@ monitoring:
   labels: {} # for the selectors of Prometheus
   endpoint: {} # further fields of the endpoint, such as tlsConfig
 
+# A request that exceeds its limit is lowered to it.
 resources:
   requests: {cpu: 100m, memory: 384Mi} # 128Mi of it for questions about the past
 

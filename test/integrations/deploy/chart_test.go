@@ -14,8 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
@@ -157,6 +159,37 @@ serviceAccount: {name: leaders, annotations: {role: reader}}`)
 	require.Equal(t, "HTTPS_PROXY", container.Env[1].Name)
 
 	require.NotContains(t, s.Run(template+"-f values.yaml --set serviceAccount.create=false"), "\nkind: ServiceAccount")
+}
+
+func TestRequestsStayWithinTheLimits(t *testing.T) {
+	s := newShell(t)
+	requests := func(flags string) corev1.ResourceList {
+		var set appsv1.StatefulSet
+		require.NoError(t, yaml.UnmarshalStrict([]byte(s.Run(template+"-s templates/statefulset.yaml "+flags)), &set))
+		return set.Spec.Template.Spec.Containers[0].Resources.Requests
+	}
+	for limit := range strings.FieldsSeq(`256Mi 383Mi 384Mi 385Mi 1Gi 0.25Gi .5Gi +0.3Gi 393215Ki 393217Ki 0.0002Ti 1Ti 1Pi 1Ei
+		400M 403M 0.4G 1G 402653k 402654k 1T 1P 1E 268435456 "268435456" 536870912 4e8 "4e8" "5E8" "4e+8" 400000000000m 500000000000m`) {
+		want := resource.MustParse(strings.Trim(limit, `"`))
+		if usual := resource.MustParse("384Mi"); want.Cmp(usual) > 0 {
+			want = usual
+		}
+		s.Write("values.yaml", "resources: {limits: {memory: "+limit+"}}")
+		got := requests("-f values.yaml")
+		require.Zero(t, want.Cmp(*got.Memory()), "a limit of %s gives %s", limit, got.Memory())
+	}
+	for flags, want := range map[string]string{
+		"resources.limits.cpu=50m":                                    "50m 384Mi",
+		"resources.limits.cpu=0.05":                                   "50m 384Mi",
+		"resources.limits.cpu=1,resources.limits.memory=268435456":    "100m 268435456",
+		"resources.limits.memory=256Mi,resources.requests.memory=64M": "100m 64M",
+		"resources.limits.memory=256Mi,resources.requests=null":       "0 0",
+		"resources.limits.memory=null":                                "100m 384Mi",
+		"resources=null":                                              "0 0",
+	} {
+		got := requests("--set " + flags)
+		require.Equal(t, want, fmt.Sprint(got.Cpu(), got.Memory()), flags)
+	}
 }
 
 // test/release/cluster runs the hook, but has no NetworkPolicies and no service mesh.

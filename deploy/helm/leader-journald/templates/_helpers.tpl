@@ -39,6 +39,27 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- with $context }}{{ toYaml . }}{{ end -}}
 {{- end }}
 
+{{/* Takes a quantity of Kubernetes, such as 256Mi, 0.3G, 500m or 3e8, and prints its number. */}}
+{{- define "journald.quantity" -}}
+{{- $factors := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18
+  "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 -}}
+{{- $text := toString . | trim -}}
+{{- $suffix := regexFind "([KMGTPE]i|[numkMGTPE])$" $text -}}
+{{- mulf (trimSuffix $suffix $text) (get $factors $suffix) -}}
+{{- end }}
+
+{{/* Takes the resources of a container. Kubernetes refuses a request above its limit, and a default request may be that. */}}
+{{- define "journald.resources" -}}
+{{- $resources := deepCopy (. | default dict) -}}
+{{- range $name, $request := $resources.requests -}}
+  {{- $limit := get ($resources.limits | default dict) $name -}}
+  {{- if and $limit (gt (include "journald.quantity" $request | float64) (include "journald.quantity" $limit | float64)) -}}
+    {{- $_ := set $resources.requests $name $limit -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end }}
+
 {{/* Ends with the labels, so that a caller can add some. */}}
 {{- define "journald.scope" -}}
 namespace: {{ .Release.Namespace | quote }}
