@@ -5,6 +5,7 @@ package backup_test
 import (
 	"archive/zip"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -67,6 +68,11 @@ func TestRestoreBesideProduction(t *testing.T) {
 	before := s.objects()
 	require.Contains(t, other.run("restore", "--drill", "--config", other.file()), "would lose at most")
 	require.Contains(t, other.run("restore", "--drill", s.path("archive")), "needs retention.keep")
+	for keys, isNamed := range map[string]bool{"": true, "assumeSync: true": false, "systemCredentials: " + other.write("sys", ""): false} {
+		own := other.write("own.yaml", fmt.Sprintf("nats: {url: nats://%s, maxBytes: 16MiB, %s}\n%s", other.members[0].nats, keys, other.archive))
+		require.Equal(t, isNamed, strings.Contains(other.run("restore", "--drill", "--config", own), "needs nats.assumeSync"), keys)
+	}
+	require.NotContains(t, other.run("restore", "--drill", "--config", other.file()), "assumeSync", "an embedded server syncs")
 	empty := t.TempDir()
 	other.fails("a restore from "+empty+" would fail", "restore", "--drill", empty)
 	require.Equal(t, before, s.objects())

@@ -58,7 +58,18 @@ func drill(ctx context.Context, p *cli.Process, settings *config.Effective, name
 	if !settings.Retention.IsOn() {
 		fmt.Fprintln(p.Out, "A real restore also needs retention.keep (such as 720h), which this configuration lacks.")
 	}
+	if isSyncUnknown(&settings.NATS) {
+		fmt.Fprintln(p.Out, "A real restore also needs nats.assumeSync or nats.systemCredentials, which this configuration lacks.")
+	}
 	return flaw
+}
+
+// isSyncUnknown reports whether the servers would get no new journal, since nothing says that they sync each write.
+func isSyncUnknown(c *config.NATS) bool {
+	if c.Embedded {
+		return false
+	}
+	return !c.AssumeSync && c.SystemCredentials == ""
 }
 
 // lossText tells what a restore would lose now. The owner's mark tells a quiet journal
