@@ -53,7 +53,7 @@
 nats:
   embedded: true                # a NATS server in this process, which syncs each write to disk
   # listen: 127.0.0.1:4222      # for network clients, with tls and auth as for HTTP; by default only this process can connect
-  # maxStore: 0                 # limit for all streams, e.g. 20GiB; 0: the space that the disk has for it, measured at each start. It can only be raised
+  # maxStore: 0                 # limit for all streams, e.g. 20GiB; 0: the space that the disk has for it, measured at each start.
   # maxBytes: 0                 # limit for the journal; 0: 70 % of maxStore. A full journal accepts no events until you raise it
   # replicas: 1                 # copies of the journal. On a cluster use 3, or only one server has the journal
   #

@@ -13,6 +13,9 @@ import (
 // snapshotTimeout is the maximum time for reading a snapshot at the start.
 const snapshotTimeout = 30 * time.Second
 
+// resizeTimeout is short, since journald works with any limit of the snapshots.
+const resizeTimeout = 5 * time.Second
+
 // openSnapshots opens the snapshot store, and returns the state in the newest
 // usable snapshot. The server then has to replay only the records after it.
 //
@@ -42,6 +45,10 @@ func (n *Node) openSnapshots(ctx context.Context, replicas int) (restored *view.
 		return nil, err
 	}
 
+	if err := n.finishResize(ctx); err != nil {
+		n.logger.WarnContext(ctx, "the snapshots keep their size limit until the next start", "error", err)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
 
@@ -55,6 +62,19 @@ func (n *Node) openSnapshots(ctx context.Context, replicas int) (restored *view.
 		n.logger.InfoContext(ctx, "starting from a snapshot", "sequence", restored.Sequence())
 	}
 	return restored, nil
+}
+
+// finishResize lets the snapshots' limit follow that of the journal. Only then do the streams fit into a lower nats.maxStore.
+func (n *Node) finishResize(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, resizeTimeout)
+	defer cancel()
+	if err := n.Snapshots.Resize(ctx); err != nil {
+		return err
+	}
+	if embedded, ok := n.Log.Server().(interface{ SaveLowerStore(context.Context) error }); ok {
+		return embedded.SaveLowerStore(ctx)
+	}
+	return nil
 }
 
 // newKeeper returns the background task that stores snapshots and signed

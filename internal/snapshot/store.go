@@ -473,14 +473,20 @@ func (s *Store) makeRoom(ctx context.Context, objects jetstream.ObjectStore, nex
 		return err
 	}
 
-	// The bucket keeps the size with which it was created, also when the journal's limit rises.
+	// The bucket is smaller than the options say if the servers have refused to enlarge it.
 	bucket, err := s.js.Stream(ctx, "OBJ_"+Bucket)
 	if err != nil {
 		return fmt.Errorf("read the size of the snapshots' bucket: %w", err)
 	}
-	// Leave a tenth of the space for the object store's own data.
-	room := min(uint64(s.opts.MaxBytes), uint64(bucket.CachedInfo().Config.MaxBytes)) / 10 * 9 //nolint:gosec // -1 is no limit
-	for _, old := range snapshotsToRemove(snapshots, next, room) {
+	size := min(uint64(s.opts.MaxBytes), uint64(bucket.CachedInfo().Config.MaxBytes)) //nolint:gosec // -1 is no limit
+	return s.removeAll(ctx, objects, snapshotsToRemove(snapshots, next, roomIn(size)))
+}
+
+// roomIn leaves a tenth of a bucket for the object store's own data.
+func roomIn(size uint64) uint64 { return size / 10 * 9 }
+
+func (s *Store) removeAll(ctx context.Context, objects jetstream.ObjectStore, snapshots []Snapshot) error {
+	for _, old := range snapshots {
 		if err := objects.Delete(ctx, old.Name()); err != nil {
 			return fmt.Errorf("remove the snapshot at %d: %w", old.Sequence, err)
 		}

@@ -140,6 +140,33 @@ func TestSnapshotsFitTheirBucketAfterTheLimitRose(t *testing.T) {
 	require.Less(t, len(w.list()), 7)
 }
 
+func TestResizeKeepsOnlyWholeSnapshots(t *testing.T) {
+	w := newTestArchive(t)
+	require.NoError(t, w.store.Resize(t.Context()), "there is no bucket yet")
+	w.append(600)
+	for sequence := uint64(100); sequence <= 600; sequence += 100 {
+		w.saveAt(sequence)
+	}
+	resize := func(size int64) {
+		w.store = w.newStore(size)
+		require.NoError(t, w.store.Resize(t.Context()))
+		bucket, err := w.log.JetStream().Stream(t.Context(), "OBJ_"+snapshot.Bucket)
+		require.NoError(t, err)
+		require.Equal(t, size, bucket.CachedInfo().Config.MaxBytes)
+	}
+	resize(100 << 20)
+	all := w.list()
+	require.Len(t, all, 6)
+
+	resize(3 * int64(all[5].Bytes))
+	require.Less(t, len(w.list()), 6)
+	require.EqualValues(t, 600, w.newestView().Sequence())
+	for _, kept := range w.list() {
+		_, err := w.objects().GetBytes(t.Context(), kept.Name())
+		require.NoError(t, err)
+	}
+}
+
 // A snapshot of another version of the view is skipped without a log message.
 func TestSnapshotOfOtherVersionIsSkipped(t *testing.T) {
 	w := newTestArchive(t)

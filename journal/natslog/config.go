@@ -63,7 +63,7 @@ func (o *Options) streamConfig() jetstream.StreamConfig {
 // An operator may have created or edited that stream, and many JetStream
 // settings would silently lose or alter records. openStream refuses such a
 // stream, with an error that explains how to repair it. The only setting that
-// it changes itself is the size, and only upwards.
+// it changes itself is the size.
 func (l *Log) openStream(ctx context.Context) error {
 	want := l.opts.streamConfig()
 	if l.opts.Existing {
@@ -109,7 +109,7 @@ func (l *Log) openStream(ctx context.Context) error {
 		if err := l.checkNewStreamsAreSafe(); err != nil && l.opts.Retention && !HasRetention(l.stream.CachedInfo()) {
 			return err
 		}
-		return l.enlarge(ctx)
+		return l.resize(ctx)
 	})
 }
 

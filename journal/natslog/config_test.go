@@ -149,20 +149,28 @@ func TestAllWeaknessesAreNamed(t *testing.T) {
 	}
 }
 
-func TestMaxBytesCanOnlyBeRaised(t *testing.T) {
+func TestMaxBytesFollowsTheSetting(t *testing.T) {
 	t.Parallel()
-	js, opts := external(t)
-	closeLog(t, open(t, opts))
-	opts.MaxBytes *= 2
-	closeLog(t, open(t, opts))
-	s, err := js.Stream(t.Context(), Name)
-	require.NoError(t, err)
-	require.EqualValues(t, 128<<20, s.CachedInfo().Config.MaxBytes)
-	opts.MaxBytes /= 2
+	_, opts := external(t)
 	l := open(t, opts)
-	info, err := l.Info(t.Context())
+	_, err := l.Append(t.Context(), confirms("a", 200)...)
 	require.NoError(t, err)
-	require.EqualValues(t, 128<<20, info.MaxBytes)
+	closeLog(t, l)
+
+	openWith := func(maxBytes uint64) Info {
+		opts.MaxBytes = int64(maxBytes)
+		l := open(t, opts)
+		defer closeLog(t, l)
+		info, err := l.Info(t.Context())
+		require.NoError(t, err)
+		require.EqualValues(t, 200, info.Messages)
+		return info
+	}
+	raised := openWith(128 << 20)
+	require.EqualValues(t, 128<<20, raised.MaxBytes)
+	require.EqualValues(t, 128<<20, openWith(raised.Bytes/2).MaxBytes, "the records don't fit")
+	require.EqualValues(t, 128<<20, openWith(raised.Bytes*100/81).MaxBytes, "they would fill 81 %")
+	require.Equal(t, raised.Bytes*100/79, openWith(raised.Bytes*100/79).MaxBytes)
 }
 
 func TestSyncSettingOfServers(t *testing.T) {

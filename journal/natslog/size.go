@@ -13,7 +13,7 @@ func (l *Log) wantedSize(ctx context.Context, have int64) int64 {
 	if l.opts.Server == nil {
 		return l.opts.MaxBytes
 	}
-	own := cmp.Or(l.opts.MaxBytes, storesize.DefaultJournal(l.opts.Server.MaxStore()))
+	own := l.ownSize()
 	member, isMember := l.opts.Server.(interface {
 		SmallestStore(context.Context) (int64, bool)
 	})
@@ -29,24 +29,65 @@ func (l *Log) wantedSize(ctx context.Context, have int64) int64 {
 	return have
 }
 
-// enlarge raises the stream's limit. If the servers refuse that, the journal works as before.
-func (l *Log) enlarge(ctx context.Context) error {
+// ownSize returns the limit by the settings of this instance alone.
+func (l *Log) ownSize() int64 {
+	if l.opts.Server == nil {
+		return l.opts.MaxBytes
+	}
+	return cmp.Or(l.opts.MaxBytes, storesize.DefaultJournal(l.opts.Server.MaxStore()))
+}
+
+func (l *Log) hasLowerStore() bool {
+	server, canTell := l.opts.Server.(interface{ HasLowerStore() bool })
+	return canTell && server.HasLowerStore()
+}
+
+// resize makes the stream's limit follow the settings. Only a setting lowers it, and never a smaller disk.
+func (l *Log) resize(ctx context.Context) error {
+	have := l.stream.CachedInfo().Config.MaxBytes
+	isSet := l.opts.MaxBytes != 0 || l.hasLowerStore()
+	if isSet && l.ownSize() < have {
+		return l.shrink(ctx, l.ownSize())
+	}
+	if want := l.wantedSize(ctx, have); want > have {
+		return l.setSize(ctx, want)
+	}
+	return nil
+}
+
+// shrink lowers the limit if the records stay well below it, since NATS would remove the oldest of those that exceed it.
+func (l *Log) shrink(ctx context.Context, want int64) error {
+	info := l.stream.CachedInfo()
+	if info.Cluster != nil && info.Cluster.Leader == "" {
+		return errLeaderless // the replica that has answered may lack records
+	}
+	have, used := info.Config.MaxBytes, int64(info.State.Bytes) //nolint:gosec // a size
+	if storesize.CanShrink(used, want) {
+		return l.setSize(ctx, want)
+	}
+	if l.hasLowerStore() {
+		if err := storesize.CheckLimit(l.opts.Server.MaxStore(), l.opts.MaxBytes, used, have); err != nil {
+			return err
+		}
+	}
+	l.logger.WarnContext(ctx, "the journal keeps its size limit, since it would fill 80 % of the configured one",
+		"bytes", used, "maxBytes", have, "configured", want)
+	return nil
+}
+
+// setSize changes the stream's limit. If the servers refuse that, the journal works as before.
+func (l *Log) setSize(ctx context.Context, want int64) error {
 	config := l.stream.CachedInfo().Config
 	have := config.MaxBytes
-	if config.MaxBytes = l.wantedSize(ctx, have); config.MaxBytes <= have {
-		if config.MaxBytes < have {
-			l.logger.InfoContext(ctx, "the journal stays as large as it is", "maxBytes", have, "configured", config.MaxBytes)
-		}
-		return nil
-	}
-	switch enlarged, err := l.js.UpdateStream(ctx, config); {
+	config.MaxBytes = want
+	switch resized, err := l.js.UpdateStream(ctx, config); {
 	case err == nil:
-		l.stream = enlarged
-		l.logger.InfoContext(ctx, "journal enlarged", "from", have, "to", config.MaxBytes)
+		l.stream = resized
+		l.logger.InfoContext(ctx, "the journal has a new size limit", "from", have, "to", want)
 	case isTemporary(err):
 		return err
 	default:
-		l.logger.WarnContext(ctx, "the journal can't be enlarged", "maxBytes", have, "configured", config.MaxBytes, "error", err)
+		l.logger.WarnContext(ctx, "the journal's size limit can't be changed", "maxBytes", have, "configured", want, "error", err)
 	}
 	return nil
 }

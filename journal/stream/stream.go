@@ -72,7 +72,8 @@ type Embedded struct {
 	Listen string
 
 	// MaxStore is the number of bytes that all streams may use. 0 means the value that was
-	// last given, or else the space that the disk has for Dir. It can only be raised.
+	// last given, or else the space that the disk has for Dir. Open refuses a lower value if the journal
+	// would fill 80 % of its share.
 	MaxStore int64
 
 	// ServerName must be the same at every start, and unique in a cluster.

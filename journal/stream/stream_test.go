@@ -110,7 +110,7 @@ func TestEmbeddedServerRestarts(t *testing.T) {
 	require.Equal(t, []journal.Ack{{Sequence: 11}, {Sequence: 4, Duplicate: true}}, acks)
 	closeLog(t, l)
 
-	_, err = stream.Open(bounded(t, 10*time.Second), stream.Options{Embedded: &stream.Embedded{Dir: dir, MaxStore: testMaxStore / 2}})
+	_, err = stream.Open(bounded(t, 10*time.Second), stream.Options{Embedded: &stream.Embedded{Dir: dir, MaxStore: int64(info.Bytes)}})
 	require.ErrorContains(t, err, "can't be lowered")
 	_, err = stream.Open(bounded(t, 10*time.Second), stream.Options{Embedded: &stream.Embedded{Dir: dir}, MaxBytes: testMaxStore})
 	require.ErrorContains(t, err, "does not fit into nats.maxStore")

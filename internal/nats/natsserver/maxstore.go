@@ -1,6 +1,7 @@
 package natsserver
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,10 +9,12 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
 	"github.com/leadership-journal/journald/internal/lib/disk"
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 )
 
 const (
@@ -20,7 +23,7 @@ const (
 	// maxStoreFile, in the data directory, has one line: the size in bytes, a space, and one of the two comments.
 	maxStoreFile      = "max-store"
 	configuredComment = "configured"
-	defaultComment    = "bytes that the embedded server may store; it rises with the disk, and never falls"
+	defaultComment    = "bytes that the embedded server may store; it rises with the disk"
 )
 
 // storageLimit is the limit on the total size of the server's streams.
@@ -31,32 +34,65 @@ type storageLimit struct {
 
 // resolveStorageLimit returns the limit for this start. If requested is 0, it follows the disk.
 //
-// The limit must never shrink, because the server refuses streams that are larger than its store. So it is saved in the data
-// directory. One that was configured stays when the setting is missing, or the next start with the setting would fail.
-func resolveStorageLimit(dir string, requested int64) (int64, error) {
+// The limit is saved in the data directory, and the streams fit into the saved one at all times. So a lower one is left to
+// [Server.SaveLowerStore]. One that was configured stays when the setting is missing.
+func resolveStorageLimit(dir string, requested int64) (bytes int64, isLower bool, err error) {
 	saved, err := readStorageLimit(dir)
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	}
 
 	limit := saved
 	switch {
 	case requested > 0 && requested < saved.bytes:
-		return 0, fmt.Errorf("MaxStore of %s is %d bytes and can't be lowered to %d: streams there may be larger",
-			dir, saved.bytes, requested)
+		return requested, true, nil
 	case requested > 0:
 		limit = storageLimit{bytes: requested, isConfigured: true}
 	case !saved.isConfigured:
 		space, err := disk.SpaceFor(dir)
 		if err != nil {
-			return 0, err
+			return 0, false, err
 		}
 		limit.bytes = max(saved.bytes, defaultStorageLimit(space))
 	}
 	if limit == saved {
-		return saved.bytes, nil
+		return saved.bytes, false, nil
 	}
-	return limit.bytes, writeStorageLimit(dir, limit)
+	return limit.bytes, false, writeStorageLimit(dir, limit)
+}
+
+// HasLowerStore reports whether this start has lowered the limit, so that the streams may have to shrink.
+func (s *Server) HasLowerStore() bool { return s.hasLowerStore }
+
+// SaveLowerStore saves a lowered limit as soon as this server's streams fit into it. In a cluster they shrink a moment after the request.
+func (s *Server) SaveLowerStore(ctx context.Context) error {
+	if !s.hasLowerStore {
+		return nil
+	}
+	for {
+		_, reserved, err := s.server.JetStreamReservedResources()
+		if err != nil {
+			return fmt.Errorf("read the size of the streams: %w", err)
+		}
+		if reserved <= s.maxStoreBytes {
+			return writeStorageLimit(s.opts.Dir, storageLimit{bytes: s.maxStoreBytes, isConfigured: true})
+		}
+		if !sleep.For(ctx, 50*time.Millisecond) {
+			return fmt.Errorf("the streams may still grow to %d bytes: %w", reserved, context.Cause(ctx))
+		}
+	}
+}
+
+// enforcedStorageLimit returns the limit for NATS, which counts each stream with its maximum size, however empty it is.
+func (s *Server) enforcedStorageLimit() int64 {
+	const none = 1 << 50
+	switch {
+	case s.hasLowerStore:
+		return none // NATS changes no stream while they exceed the limit, not even to shrink it
+	case s.opts.Cluster != nil && s.opts.MaxStore == 0:
+		return none // so a member with a smaller disk can still join
+	}
+	return s.maxStoreBytes
 }
 
 // defaultStorageLimit is all the space in whole GiB, since the streams get only a part of their store (see package storesize).
@@ -95,14 +131,9 @@ func writeStorageLimit(dir string, limit storageLimit) error {
 // storeTag begins the tag with which a member states its limit.
 const storeTag = "journald-store:"
 
-// shareStorageLimit states a member's limit to the others. NATS refuses a copy whose maximum
-// size exceeds it, however empty that is. So NATS enforces only a configured limit, and
-// a member with a smaller disk can still join.
+// shareStorageLimit states a member's limit to the others.
 func (s *Server) shareStorageLimit(opts *server.Options) {
 	opts.Tags = append(opts.Tags, storeTag+strconv.FormatInt(s.maxStoreBytes, 10))
-	if s.opts.MaxStore == 0 {
-		opts.JetStreamMaxStore = 1 << 50
-	}
 }
 
 // StoreOf returns the limit that the tags of a member state, or 0.

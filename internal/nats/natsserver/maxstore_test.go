@@ -19,7 +19,7 @@ func TestDefaultMaxStore(t *testing.T) {
 func TestMaxStoreFollowsTheDisk(t *testing.T) {
 	dir := t.TempDir()
 	resolve := func(requested int64) int64 {
-		limit, err := resolveStorageLimit(dir, requested)
+		limit, _, err := resolveStorageLimit(dir, requested)
 		require.NoError(t, err)
 		return limit
 	}

@@ -98,6 +98,7 @@ type Server struct {
 	unlockDataDir      func() error   // unlocks the data directory; nil until it is locked
 	server             *server.Server
 	maxStoreBytes      int64
+	hasLowerStore      bool
 	diskFullAt         atomic.Pointer[time.Time] // time of the last write that failed for lack of space
 	outOfDescriptorsAt atomic.Pointer[time.Time] // time of the last lack of a file descriptor
 }
@@ -185,7 +186,7 @@ func (s *Server) Start(ctx context.Context) error {
 		}
 	}
 
-	if s.maxStoreBytes, err = resolveStorageLimit(s.opts.Dir, s.opts.MaxStore); err != nil {
+	if s.maxStoreBytes, s.hasLowerStore, err = resolveStorageLimit(s.opts.Dir, s.opts.MaxStore); err != nil {
 		return err
 	}
 	if s.users, err = newUsers(); err != nil {
@@ -250,7 +251,7 @@ func (s *Server) serverOptions(tags []string) *server.Options {
 		NoLog:              true,
 		JetStream:          true,
 		StoreDir:           s.opts.Dir,
-		JetStreamMaxStore:  s.maxStoreBytes,
+		JetStreamMaxStore:  s.enforcedStorageLimit(),
 		JetStreamMaxMemory: maxMemory,
 		SyncAlways:         true,
 		SyncInterval:       2 * time.Minute,

@@ -12,7 +12,7 @@ Log.Format: "`text` or `json`."
 NATS.Embedded: Run a NATS server in this process. With `nats.url` the default is false.
 NATS.URL: URLs of your own NATS servers, separated by commas.
 NATS.Credentials: Credentials file for these servers.
-NATS.MaxStore: "The maximum size of all streams together. The default is the size of the data directory plus the free space of its disk at the start, and at least 1 GiB. The limit never falls, and one that was set stays when the key is removed."
+NATS.MaxStore: "The maximum size of all streams together. The default is the size of the data directory plus the free space of its disk at the start, and at least 1 GiB. The default never falls, but you can [set a lower limit](../operations/troubleshooting.md#a-lower-limit). One that was set stays when the key is removed."
 Cluster.Name: Name of the cluster, the same on all instances.
 Kubernetes.Kubeconfig: "Default: the pod's service account, or else the usual kubeconfig."
 Kubernetes.Context: "Context of the kubeconfig. Default: the current one."
