@@ -49,10 +49,14 @@ func (l *Log) resize(ctx context.Context) error {
 	if isSet && l.ownSize() < have {
 		return l.shrink(ctx, l.ownSize())
 	}
-	if want := l.wantedSize(ctx, have); want > have {
-		return l.setSize(ctx, want)
+	want := l.wantedSize(ctx, have)
+	if want <= have {
+		return nil
 	}
-	return nil
+	if err := l.setSize(ctx, want); isTemporary(err) {
+		return err
+	}
+	return nil // the servers may have refused, and then the journal works as before
 }
 
 // shrink lowers the limit if the records stay well below it, since NATS would remove the oldest of those that exceed it.
@@ -63,7 +67,10 @@ func (l *Log) shrink(ctx context.Context, want int64) error {
 	}
 	have, used := info.Config.MaxBytes, int64(info.State.Bytes) //nolint:gosec // a size
 	if storesize.CanShrink(used, want) {
-		return l.setSize(ctx, want)
+		if err := l.setSize(ctx, want); l.hasLowerStore() && isTemporary(err) {
+			return err
+		}
+		return nil // a NATS user that may not change the stream gets no answer, and must still start
 	}
 	if l.hasLowerStore() {
 		if err := storesize.CheckLimit(l.opts.Server.MaxStore(), l.opts.MaxBytes, used, have); err != nil {
@@ -75,19 +82,17 @@ func (l *Log) shrink(ctx context.Context, want int64) error {
 	return nil
 }
 
-// setSize changes the stream's limit. If the servers refuse that, the journal works as before.
+// setSize changes the stream's limit, and logs the outcome.
 func (l *Log) setSize(ctx context.Context, want int64) error {
 	config := l.stream.CachedInfo().Config
 	have := config.MaxBytes
 	config.MaxBytes = want
-	switch resized, err := l.js.UpdateStream(ctx, config); {
-	case err == nil:
-		l.stream = resized
-		l.logger.InfoContext(ctx, "the journal has a new size limit", "from", have, "to", want)
-	case isTemporary(err):
+	resized, err := l.js.UpdateStream(ctx, config)
+	if err != nil {
+		l.logger.WarnContext(ctx, "the journal's size limit was not changed", "maxBytes", have, "configured", want, "error", err)
 		return err
-	default:
-		l.logger.WarnContext(ctx, "the journal's size limit can't be changed", "maxBytes", have, "configured", want, "error", err)
 	}
+	l.stream = resized
+	l.logger.InfoContext(ctx, "the journal has a new size limit", "from", have, "to", want)
 	return nil
 }
