@@ -40,6 +40,8 @@ func TestValidateAsksTheRunningJournal(t *testing.T) {
 		"copies of one's own": {caughtUp, "3", today, ownNATS, 0, valid},
 		"a lower limit":       {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=256MiB"}, 0, valid},
 		"too low a limit":     {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, cli.ExitConflict, "nats.maxStore can't be lowered"},
+		"a lower maxBytes":    {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=512MiB"}, 0, "Warning: nats.maxBytes lowers the journal's limit from 1"},
+		"too low a maxBytes":  {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=120MiB"}, 0, "Warning: nats.maxBytes has no effect"},
 		"unknown copies":      {caughtUp, "", today, nil, 0, "Warning: not compared with the running journal: nats.replicas.\n"},
 		"a replay":            {"[-] fold: catching up, at record 7", "1", 14, nil, 0, "Warning: not compared with the running journal: the rules of this version.\n"},
 	} {

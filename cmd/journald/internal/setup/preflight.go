@@ -8,6 +8,7 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/config"
+	"github.com/leadership-journal/journald/internal/lib/size"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/view"
@@ -31,6 +32,9 @@ func checkRunningJournal(ctx context.Context, remote *cli.Remote, settings *conf
 	if unanswered != nil {
 		unchecked := strings.Join(running.unchecked(&settings.NATS), ", ")
 		warnings = append(warnings, fmt.Sprintf("not compared with the running journal: %s.\n%v", unchecked, unanswered))
+	}
+	if limit := int64(settings.NATS.MaxBytes); limit != 0 && limit < running.maxBytes {
+		warnings = append(warnings, running.describeLowerLimit(limit))
 	}
 	if running.rules != 0 && running.rules < view.Rules {
 		remote.Server = running.server
@@ -61,6 +65,14 @@ func (j *runningJournal) checkStorage(nats *config.NATS) error {
 			"keep %[1]d, or export the journal and import it into a new installation", j.copies, nats.Replicas)
 	}
 	return storesize.CheckLimit(int64(nats.MaxStore), int64(nats.MaxBytes), j.bytes, j.maxBytes)
+}
+
+// describeLowerLimit is for a nats.maxBytes that the last release has ignored, or for a stream that was enlarged by hand.
+func (j *runningJournal) describeLowerLimit(limit int64) string {
+	if storesize.CanShrink(j.bytes, limit) {
+		return fmt.Sprintf("nats.maxBytes lowers the journal's limit from %s to %s.", size.Bytes(j.maxBytes), size.Bytes(limit))
+	}
+	return fmt.Sprintf("nats.maxBytes has no effect, since the journal's %s would fill 80 %% of it.", size.Bytes(j.bytes))
 }
 
 // unchecked names the checks that apply, and for which no server has told enough.

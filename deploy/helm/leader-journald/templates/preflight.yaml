@@ -77,7 +77,7 @@ spec:
           {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- (.Values.preflight).resources | default .Values.resources | toYaml | nindent 12 }}
+            {{- include "journald.resources" ((.Values.preflight).resources | default .Values.resources) | nindent 12 }}
           {{- with .Values.securityContext }}
           securityContext:
             {{- toYaml . | nindent 12 }}
