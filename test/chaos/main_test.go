@@ -15,7 +15,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -24,29 +23,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/netns"
 )
 
 // scenarioDirectory is set in the process that runs one scenario. It names the
 // directory for logs and data.
 const scenarioDirectory = "CHAOS_SCENARIO_DIRECTORY"
 
-// isolated runs the scenario in a copy of this process, with its own network,
-// mounts and process ids. The network has no route out, and the kernel ends
-// all processes of the scenario with that copy.
+// isolated runs the scenario in a copy of this process that has its own network, and keeps its directory if it fails.
 func isolated(t *testing.T, scenario func()) {
-	if os.Getenv(scenarioDirectory) != "" {
-		require.Equal(t, 1, os.Getppid(), "%s is not for users to set", scenarioDirectory)
+	if netns.IsInside(t) {
 		scenario()
 		return
 	}
 
 	t.Parallel()
-	require.Zero(t, os.Geteuid(), "network namespaces need root")
-	for _, tool := range []string{"ip", "mount", "nsenter", "unshare"} {
-		_, err := exec.LookPath(tool)
-		require.NoError(t, err, "install it with `apt-get install -y iproute2 mount util-linux`")
-	}
+	cmd := netns.Command(t)
 	machine.admit(t)
 	name := "chaos-" + strings.ReplaceAll(t.Name(), "/", "-") + "-"
 	dir, err := os.MkdirTemp(parentDirectory(), name) //nolint:usetesting // it outlives a failed test
@@ -54,13 +46,9 @@ func isolated(t *testing.T, scenario func()) {
 	report, err := os.Create(filepath.Join(dir, "scenario.log"))
 	require.NoError(t, err)
 
-	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
-	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
-		"sh", "-c", `"$@"; exit $?`, "init", os.Args[0], "-test.run", pattern) // the shell reaps the orphans of killed workers
-	cmd.Env = append(os.Environ(), scenarioDirectory+"="+dir, "TMPDIR="+dir)
+	cmd.Env = append(cmd.Env, scenarioDirectory+"="+dir, "TMPDIR="+dir)
 	cmd.Stdout = io.MultiWriter(t.Output(), report)
 	cmd.Stderr = cmd.Stdout
-	testenv.Leash(cmd)
 	err = errors.Join(cmd.Run(), findPanic(dir))
 	require.NoError(t, report.Close())
 	if err != nil {

@@ -3,14 +3,11 @@
 package chaos_test
 
 import (
-	"fmt"
-	"os/exec"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
+	"github.com/leadership-journal/journald/internal/testenv/netns"
 )
 
 // host is a machine: a network namespace with one address.
@@ -30,33 +27,17 @@ type network struct {
 }
 
 func newNetwork(t *testing.T) *network {
-	n := &network{t: t, hub: &host{name: "hub", ip: "10.77.0.254", mac: "02:00:00:00:00:fe"}}
-	n.run("mount -t tmpfs tmpfs /run") // keeps the names of the namespaces private
-	n.run("ip netns attach hub 1")
-	n.run("ip link add eth0 address %s type bridge", n.hub.mac)
-	n.connect(n.hub)
-
-	for i, name := range []string{"a", "b", "c", "d", "e"} {
-		h := &host{name: name, ip: fmt.Sprint("10.77.0.", i+1), mac: fmt.Sprint("02:00:00:00:00:0", i+1)}
-		n.run("ip netns add %s", name)
-		n.run("ip link add to-%s up master eth0 type veth peer name eth0 address %s netns %[1]s", name, h.mac)
-		n.connect(h)
-		n.hosts = append(n.hosts, h)
+	hub, hosts := netns.Connect(t, "a", "b", "c", "d", "e")
+	n := &network{t: t, hub: newHost(hub)}
+	for _, h := range hosts {
+		n.hosts = append(n.hosts, newHost(h))
 	}
 	return n
 }
 
-func (n *network) connect(h *host) {
-	n.run("ip -n %s address add %s/24 dev eth0", h.name, h.ip)
-	n.run("ip -n %s link set eth0 up", h.name)
-	n.run("ip -n %s link set lo up", h.name)
-}
+func newHost(h netns.Host) *host { return &host{name: h.Name, ip: h.IP, mac: h.MAC} }
 
-func (n *network) run(format string, args ...any) {
-	words := strings.Fields(fmt.Sprintf(format, args...))
-	output, err := exec.Command(words[0], words[1:]...).CombinedOutput()
-	require.NoError(n.t, err, "%s: %s", words, output)
-}
+func (n *network) run(format string, args ...any) { netns.Run(n.t, format, args...) }
 
 // drop loses all packets in one direction. They go to a MAC address that no
 // host has, so the sender gets no error, as with a broken switch.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/testenv"
 	"github.com/leadership-journal/journald/internal/testenv/journald"
+	"github.com/leadership-journal/journald/internal/testenv/netns"
 )
 
 const install = "install what is missing with `.ci/install interop`"
@@ -27,21 +28,8 @@ var program journald.Program
 
 func TestMain(m *testing.M) { os.Exit(program.Run(m)) }
 
-// isolated runs a test in a copy of this process, whose network has no route out. The kernel ends all of its processes with it.
 func isolated(t *testing.T, test func()) {
-	const mark = "JOURNALD_IS_ISOLATED"
-	if os.Getenv(mark) != "" {
-		require.Equal(t, 1, os.Getppid(), mark+" is not for users to set")
-		test()
-		return
-	}
-	require.Zero(t, os.Geteuid(), "network namespaces need root")
-	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
-		"sh", "-c", `"$@"; exit $?`, "init", os.Args[0], "-test.v", "-test.run", "^"+t.Name()+"$")
-	cmd.Env = append(os.Environ(), mark+"=1", "JOURNALD_PROGRAM="+program.Command(t.Context()).Path)
-	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
-	testenv.Leash(cmd)
-	require.NoError(t, cmd.Run())
+	netns.Isolated(t, test, "JOURNALD_PROGRAM="+program.Command(t.Context()).Path)
 }
 
 // The programs and their clients share one network. The agents reach journald through another, so that they see both sides of a split.
