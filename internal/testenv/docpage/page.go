@@ -54,6 +54,19 @@ func Read(tb testing.TB, page string, headings ...string) (steps []Step) {
 	return steps
 }
 
+// Blocks returns the code blocks of a Markdown page that are in a language.
+func Blocks(tb testing.TB, page, language string) (bodies []string) {
+	tb.Helper()
+	text, err := os.ReadFile(page)
+	require.NoError(tb, err)
+	for _, block := range codeBlock.FindAllStringSubmatch(string(text), -1) {
+		if block[1] == language {
+			bodies = append(bodies, block[2])
+		}
+	}
+	return bodies
+}
+
 func parse(text string) (steps []Step) {
 	for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
 		language, body := block[1], block[2]

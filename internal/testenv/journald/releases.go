@@ -11,7 +11,11 @@ import (
 )
 
 // Release is a released journald.
-type Release struct{ Commit, Path string }
+type Release struct {
+	Commit string
+	Path   string // of its program
+	Source string // the directory with its files
+}
 
 // Program returns the release for starting servers.
 func (r Release) Program() *Program { return &Program{path: r.Path} }
@@ -27,7 +31,8 @@ func LastRelease(tb testing.TB) Release {
 	match := regexp.MustCompile(`(?m)^LAST_RELEASE := (\S+)`).FindStringSubmatch(string(makefile))
 	require.NotNil(tb, match, "the Makefile sets no LAST_RELEASE")
 
-	release := Release{Commit: match[1], Path: filepath.Join(root, "bin", "journald-"+match[1])}
+	commit, bin := match[1], filepath.Join(root, "bin")
+	release := Release{Commit: commit, Path: filepath.Join(bin, "journald-"+commit), Source: filepath.Join(bin, ".source-"+commit)}
 	require.FileExists(tb, release.Path, "`make last-release` builds it")
 	return release
 }

@@ -11,18 +11,16 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/leadership-journal/journald/internal/testenv/docpage"
 )
 
 const clientsPage = "../../../docs/reference/clients.md"
 
 // blocks returns the code blocks of a page in a language.
-func blocks(t *testing.T, page, language string) (all []string) {
+func blocks(t *testing.T, page, language string) []string {
 	t.Helper()
-	text, err := os.ReadFile(page)
-	require.NoError(t, err)
-	for _, m := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		all = append(all, m[1])
-	}
+	all := docpage.Blocks(t, page, language)
 	require.NotEmpty(t, all)
 	return all
 }
