@@ -92,7 +92,8 @@ func TestWhatEndsABackoff(t *testing.T) {
 			h := newHarness(t)
 			core := h.start(settings(configMap("cm")))
 			h.confirm("rest", "S1", "http://a")
-			for range 10 {
+			answer(h, core)
+			for range 9 {
 				h.advance(maxRetryWait)
 				answer(h, core)
 			}

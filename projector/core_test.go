@@ -778,5 +778,5 @@ func TestIdleWriterIsDropped(t *testing.T) {
 	h.confirm("rest", "S1", "http://a")
 	h.finishPush(core, Receipt{Revision: 1, Wrote: true}, nil)
 	require.Empty(t, core.writers)
-	require.Zero(t, core.writesInFlight["cm"])
+	require.Empty(t, core.writerQueues["cm"].running)
 }

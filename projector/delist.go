@@ -101,7 +101,7 @@ func (p *Projector) dropKeys(ctx context.Context) {
 
 func (p *Projector) dropKey(ctx context.Context, key *StoredEntry) {
 	for wait := range retry.Backoff(ctx, minLogRetry, time.Minute) {
-		attempt, cancel := context.WithTimeout(ctx, writeTimeout)
+		attempt, cancel := context.WithTimeout(ctx, storeTimeout)
 		err := p.cfg.DropLeader(attempt, key.Group, key.Component, key.Sequence)
 		if cancel(); err == nil || ctx.Err() != nil {
 			return

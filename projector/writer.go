@@ -40,7 +40,8 @@ import (
 // next write. A newer instance may have changed the object, and then the log
 // has its takeover.
 type writer struct {
-	indexheap.Position // position in the queue of its target
+	indexheap.Position                          // position in heap
+	heap               *indexheap.Heap[*writer] // the part of its [writeQueue] that it is in, or nil
 
 	object Object
 	state  writerState
@@ -81,6 +82,7 @@ type writer struct {
 	repairAt time.Time // earliest start of the next one
 
 	pushID           uint64    // ID of the running write
+	startedAt        time.Time // start of the running or last write
 	document         *Document // document of the running or last write
 	componentsToPush []string  // components that the last document was written for
 
@@ -103,21 +105,6 @@ const (
 	writerWriting
 	writerRecordingPush
 )
-
-// Maximum number of concurrent writes to a target, and to the built-in
-// key-value bucket. The latter is higher, because NATS commits concurrent
-// writes together.
-const (
-	maxConcurrentWrites       = 64
-	maxConcurrentBucketWrites = 1000
-)
-
-func (c *Core) atWriteLimit(target string) bool {
-	if target == "" {
-		return c.writesInFlight[target] >= maxConcurrentBucketWrites
-	}
-	return c.writesInFlight[target] >= maxConcurrentWrites
-}
 
 // Before reports whether this writer has to write before another one of the
 // same target. Writers with a change go first. Among them, the one that has
@@ -142,7 +129,7 @@ func (c *Core) objectChanged(o Object) {
 		w.retryAt = time.Time{} // it has never written, so it only waits for a confirmation
 	}
 	if w.state == writerQueued {
-		c.writerQueues[o.Target].Update(w)
+		c.writerQueues[o.Target].put(w)
 	}
 }
 
@@ -151,7 +138,7 @@ func (c *Core) verifyObject(o Object, shown *view.Component) *writer {
 	w := c.wakeWriter(o)
 	w.mustVerifyObject, w.changedAt = true, max(w.changedAt, shown.Shown)
 	if w.state == writerQueued {
-		c.writerQueues[o.Target].Update(w)
+		c.writerQueues[o.Target].put(w)
 	}
 	return w
 }
@@ -187,10 +174,10 @@ func (c *Core) enqueueWriter(w *writer) {
 
 	queue := c.writerQueues[w.object.Target]
 	if queue == nil {
-		queue = &indexheap.Heap[*writer]{}
+		queue = newWriteQueue(w.object.Target)
 		c.writerQueues[w.object.Target] = queue
 	}
-	queue.Update(w)
+	queue.put(w)
 }
 
 func (c *Core) sleepUntilRetry(w *writer, until time.Time) {
@@ -230,9 +217,11 @@ func (c *Core) stepWriters(now time.Time, work *Work) {
 func (c *Core) startQueuedWrites(target string, now time.Time, work *Work) {
 	queue := c.writerQueues[target]
 	var blocked []*writer // writers that need a record to be applied first
-	for n := queue.Len(); n > 0 && queue.Len() > 0 && !c.atWriteLimit(target); n-- {
-		w := queue.First()
-		queue.Remove(w)
+	for range queue.length() {
+		w := queue.take(now, work)
+		if w == nil {
+			break
+		}
 		if c.view.Sequence() < w.minViewSequence || c.awaitsNewPolicy(w.object.Group) || c.awaitsRepublish(w.object) {
 			blocked = append(blocked, w)
 			continue
@@ -278,7 +267,7 @@ func (c *Core) stepWriter(w *writer, now time.Time, work *Work) {
 		w.state = writerAwaitingLogEnd
 		c.writersNeedingLogEnd = append(c.writersNeedingLogEnd, w)
 	default:
-		c.startWrite(w, doc, due, work)
+		c.startWrite(w, doc, due, now, work)
 	}
 }
 
@@ -319,7 +308,7 @@ func (w *writer) hasNewerIntent(doc *Document) bool {
 
 // startWrite makes the next Poll return a write. It resets the flags first, so
 // that a change during the write leads to another one.
-func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
+func (c *Core) startWrite(w *writer, doc *Document, due []string, now time.Time, work *Work) {
 	doc.Fresh = doc.Fresh || w.bypassCache
 	if w.hasNewerIntent(doc) {
 		w.resetBackoff()
@@ -334,9 +323,10 @@ func (c *Core) startWrite(w *writer, doc *Document, due []string, work *Work) {
 	w.throttled = false
 	w.retryAt = time.Time{}
 	w.pushID = c.nextID
+	w.startedAt = now
 	w.document = doc
 	w.componentsToPush = due
-	c.writesInFlight[w.object.Target]++
+	c.writerQueues[w.object.Target].started(w)
 
 	push := Push{ID: w.pushID, Object: w.object, Document: doc}
 	if spec := c.view.Group(w.object.Group).TargetSpec(w.object.Target); spec != nil {
@@ -364,7 +354,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	if w == nil || w.state != writerWriting || w.pushID != p.ID {
 		return // the write is from an earlier period in which this instance was active
 	}
-	c.writesInFlight[o.Target]--
+	c.writerQueues[o.Target].finished(w)
 
 	w.updateRetryState(err)
 	w.refused, w.refusedRevision = errors.Is(err, ErrPermanent), receipt.Revision
@@ -373,6 +363,9 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	}
 	w.isUndone = false
 	wait := retryWait(w.failures, err, c.opts.jitter)
+	if took := now.Sub(w.startedAt); took >= slowWrite && !w.throttled {
+		wait = max(wait-took, 0) // or a backend that has hung would wait for both after its repair
+	}
 	if err == nil && !receipt.Wrote {
 		// If the view still asks for a push after one that found nothing to
 		// change, the target and the view disagree. Wait, instead of writing

@@ -91,11 +91,46 @@ func TestWriterWithAChangeOvertakesComparisons(t *testing.T) {
 }
 
 func TestWritesToTheBucketHaveAHigherLimit(t *testing.T) {
-	core := newHarness(t).start(settings())
-	core.writesInFlight[""] = maxConcurrentBucketWrites - 1
-	require.False(t, core.atWriteLimit(""))
-	core.writesInFlight[""]++
-	require.True(t, core.atWriteLimit(""))
+	h := newHarness(t)
+	core := h.start(settings())
+	core.opts.Leaders = true
+	for i := range maxConcurrentBucketWrites + 1 {
+		h.report(fmt.Sprint("c", i), &journal.Grant{Candidate: "jm-1", Session: "S1"})
+	}
+	h.advance(slowWrite)
+	require.Len(t, core.writes, maxConcurrentBucketWrites)
+}
+
+func TestSlowTargetHoldsUpNoNamesakeInAnotherGroup(t *testing.T) {
+	h, both := newHarness(t), settings(objectForEach)
+	both.Groups["other"] = both.Groups["g"]
+	core := h.start(both)
+	h.occupyTarget()
+	h.confirm("waits", "S1", "http://a")
+	for _, data := range []journal.Data{
+		&journal.Grant{Candidate: "a", Session: "S1"}, &journal.Confirm{Candidate: "a", Session: "S1", Address: "http://a", Attempt: 1},
+	} {
+		h.append(journal.Event{ID: data.Kind(), Source: "candidate/a", Group: "other", Component: "web", Time: h.now, Data: data})
+	}
+	h.run()
+	require.Len(t, core.writes, maxConcurrentWrites, "prompt writes share the limit")
+	require.Equal(t, h.now.Add(slowWrite), core.wake)
+
+	h.advance(slowWrite)
+	require.Len(t, core.writes, maxConcurrentWrites+1)
+	require.Equal(t, "other", core.writes[maxConcurrentWrites].Object.Group)
+	require.Equal(t, "waits", h.nextInTurn(core))
+}
+
+func TestTimeOfASlowWriteCountsTowardItsBackoff(t *testing.T) {
+	h := newHarness(t)
+	core := h.start(settings(configMap("cm")))
+	h.confirm("rest", "S1", "http://a")
+	for range 8 {
+		h.advance(RequestTimeout)
+		h.finishPush(core, Receipt{}, errRequestTimeout)
+		require.Len(t, core.writes, 1)
+	}
 }
 
 func TestWriterNeedsALogEndFromAfterItsFailure(t *testing.T) {
@@ -125,7 +160,8 @@ func TestBackoffBeginsAnewForANewerIntent(t *testing.T) {
 	h := newHarness(t)
 	core := h.start(settings(configMap("cm")))
 	h.confirm("rest", "S1", "http://a")
-	for range 5 {
+	h.finishPush(core, Receipt{}, errBackendAway)
+	for range 4 {
 		h.advance(maxRetryWait)
 		h.finishPush(core, Receipt{}, errBackendAway)
 	}
@@ -248,7 +284,7 @@ func TestWriterTakesNoTurnDuringItsBackoff(t *testing.T) {
 	h.finishPush(core, Receipt{}, errBackendAway)
 	h.occupyTarget()
 	h.run()
-	require.Zero(t, core.writerQueues[objectForEach.Name].Len())
+	require.Zero(t, core.writerQueues[objectForEach.Name].length())
 }
 
 // The configuration may have other targets, and a pending decision puts off the comparison.

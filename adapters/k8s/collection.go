@@ -15,6 +15,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/lib/listwatch"
 	"github.com/leadership-journal/journald/internal/wire/kubeclient"
+	"github.com/leadership-journal/journald/projector"
 )
 
 // collection is a selection of objects whose Go type is T.
@@ -44,10 +45,22 @@ func (c collection[T]) query() *rest.Request {
 	return c.request(http.MethodGet).Param("labelSelector", c.labels).Param("fieldSelector", c.fields)
 }
 
+// write is like do, but waits for as long as admission may take.
+func (c collection[T]) write(ctx context.Context, request *rest.Request, body, answer any) error {
+	projector.BeginWrite(ctx)
+	ctx, cancel := context.WithTimeout(ctx, projector.RequestTimeout)
+	defer cancel()
+	return c.send(ctx, request, body, answer)
+}
+
 // do sends a request with a body, unless that is nil.
 func (c collection[T]) do(ctx context.Context, request *rest.Request, body, answer any) error {
-	ctx, cancel := context.WithTimeout(c.client.withLogger(ctx), c.client.timeouts.Response)
+	ctx, cancel := context.WithTimeout(ctx, c.client.timeouts.Response)
 	defer cancel()
+	return c.send(ctx, request, body, answer)
+}
+
+func (c collection[T]) send(ctx context.Context, request *rest.Request, body, answer any) error {
 	if body != nil {
 		text, err := json.Marshal(body)
 		if err != nil {
@@ -55,7 +68,7 @@ func (c collection[T]) do(ctx context.Context, request *rest.Request, body, answ
 		}
 		request.SetHeader("Content-Type", "application/json").Body(text)
 	}
-	result := request.Do(ctx)
+	result := request.Do(c.client.withLogger(ctx))
 	text, err := result.Raw()
 	if err != nil {
 		return result.Error() // it has the server's words

@@ -27,6 +27,7 @@ func (t *target) Remove(ctx context.Context, doc *projector.Document) error {
 	if !o.isRemovable(v, doc) {
 		return projector.ErrShared
 	}
+	projector.BeginWrite(ctx)
 	unchanged := fmt.Appendf(nil, `{"preconditions": {"resourceVersion": "%d"}}`, v.revision)
 	request := o.request(http.MethodDelete).Name(o.name).SetHeader("Content-Type", runtime.ContentTypeJSON).Body(unchanged)
 	if _, err := o.sendRequest(ctx, request); err != nil {

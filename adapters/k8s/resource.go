@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
+
+	"github.com/leadership-journal/journald/projector"
 )
 
 // fieldManager is journald's name in the managedFields of an object.
@@ -118,6 +120,8 @@ func (r *resource) write(ctx context.Context, body []byte, creating bool) (*obje
 	if creating {
 		request, verb = r.request(http.MethodPost), "create"
 	}
+
+	projector.BeginWrite(ctx)
 
 	// A request that never got a connection has certainly written nothing.
 	// After that point, a failure may leave the outcome unknown.

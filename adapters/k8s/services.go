@@ -318,7 +318,7 @@ func (s *Services) owns(slice *discoveryv1.EndpointSlice) bool {
 func (s *Services) deleteSlice(ctx context.Context, slice *discoveryv1.EndpointSlice) error {
 	c := s.slices(slice.Namespace)
 	unchanged := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{ResourceVersion: &slice.ResourceVersion}}
-	if err := c.do(ctx, c.request(http.MethodDelete).Name(slice.Name), unchanged, &struct{}{}); err != nil {
+	if err := c.write(ctx, c.request(http.MethodDelete).Name(slice.Name), unchanged, &struct{}{}); err != nil {
 		return classifyWrite(fmt.Errorf("delete endpointslices %s/%s: %w", slice.Namespace, slice.Name, err), true, false)
 	}
 	return nil

@@ -250,7 +250,7 @@ func (t *serviceTarget) write(ctx context.Context, s *serviceState, slice *disco
 		request = c.request(http.MethodPut).Name(slice.Name)
 	}
 	written := &discoveryv1.EndpointSlice{}
-	if err := c.do(ctx, request.Param("fieldManager", fieldManager), slice, written); err != nil {
+	if err := c.write(ctx, request.Param("fieldManager", fieldManager), slice, written); err != nil {
 		return classifyWrite(fmt.Errorf("write endpointslices %s/%s: %w", t.namespace, slice.Name, err), true, creating)
 	}
 	if !isSameSlice(written, slice) {
