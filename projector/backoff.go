@@ -147,12 +147,16 @@ func (c *Core) retryAfterObservation(g *view.Group, component string, d *journal
 		names = slices.Sorted(maps.Keys(g.Components))
 	}
 	for _, name := range names {
-		w := c.writers[c.targetObjectFor(g, spec, name)]
+		o := c.targetObjectFor(g, spec, name)
+		if !d.Gap {
+			c.retryRejected(o, d.Revision)
+		}
+		w := c.writers[o]
 		if w == nil || w.failures == 0 || w.throttled {
 			continue
 		}
 		// An altered write is observed too, and must not cause the next one.
-		if hasChanged := w.refused && d.Revision > w.refusedRevision; d.Gap || hasChanged {
+		if hasChanged := w.refused && d.Revision > w.revision; d.Gap || hasChanged {
 			delay := time.Duration(c.opts.Random.Int64N(int64(reconnectRetryJitter)))
 			w.retryBy(c.view.Time().Add(delay))
 		}

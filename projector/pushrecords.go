@@ -52,7 +52,7 @@ func (c *Core) queuePushRecords(
 		}
 
 		p := c.newPushRecord(w, name, failure)
-		if p == nil || (!rejected && c.repeatsRefusal(w.object.Group, name, p, now)) {
+		if p == nil || c.repeatsRefusal(w.object.Group, name, p, rejected, now) {
 			continue
 		}
 		p.Revision = receipt.Revision
@@ -83,28 +83,23 @@ func (c *Core) queuePushRecords(
 // may last for weeks, and a record of each attempt would fill the journal.
 const refusalRecordInterval = 5 * time.Minute
 
-// repeatsRefusal reports whether the view knows all that p would tell it.
-func (c *Core) repeatsRefusal(group, component string, p *journal.Push, now time.Time) bool {
+// repeatsRefusal reports whether the view knows all that p would tell it. The rejection of a single entry is recorded only once.
+func (c *Core) repeatsRefusal(group, component string, p *journal.Push, isRejection bool, now time.Time) bool {
 	if !p.Permanent || p.Attempt == 1 || p.Adopts != "" || p.Retires {
 		return false
 	}
 	t := c.view.Component(group, component).Targets[p.Target]
 	hasItsState := t.State == view.Failing || (t.Due && p.Outcome == journal.Unknown)
 	isKnown := hasItsState && failureKindOf(t.Error) == failureKindOf(p.Error)
-	return isKnown && now.Sub(t.FailedAt) < refusalRecordInterval
+	return isKnown && (isRejection || now.Sub(t.FailedAt) < refusalRecordInterval)
 }
 
 // componentsNeedingPushRecord returns the sorted names of the components that
 // get a push record: mainly those that the write was started for, and those
-// with an entry that it changed or that the target newly rejected. Recording
+// with an entry that it changed or that the target rejected. Recording
 // all components of the object would turn one change into many records.
 func (c *Core) componentsNeedingPushRecord(w *writer, receipt Receipt, err error) []string {
-	names := slices.Concat(w.componentsToPush, receipt.Changed)
-	for name := range receipt.Rejected {
-		if !w.isRejected(name, w.document.Entries[name].Sequence) {
-			names = append(names, name)
-		}
-	}
+	names := slices.AppendSeq(slices.Concat(w.componentsToPush, receipt.Changed), maps.Keys(receipt.Rejected))
 
 	// A successful write sets all entries of the object, so it also repairs
 	// those that journald had given up on. The view needs a record to see that.

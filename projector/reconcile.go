@@ -155,13 +155,18 @@ func (p *Projector) differences(ctx context.Context, o Object) (found map[string
 		}
 	})
 	for _, r := range readings {
-		if d := found[r.Component]; d != nil {
-			stored := r.toEventData(o.Target)
-			r.Entry, r.Sequence, r.Revision = stored.Entry, stored.Sequence, stored.Revision
-			d.Reading = r
-			if r.Outdated && !d.known.Due && !d.isUnused {
-				p.postToLoop(ctx, func() { p.core.refresh(o.Group, o.Target, r.Component, false) })
-			}
+		d := found[r.Component]
+		if d == nil {
+			continue
+		}
+		stored := r.toEventData(o.Target)
+		r.Entry, r.Sequence, r.Revision = stored.Entry, stored.Sequence, stored.Revision
+		d.Reading = r
+		if r.Outdated && !d.known.Due && !d.isUnused {
+			p.postToLoop(ctx, func() { p.core.refresh(o.Group, o.Target, r.Component, false) })
+		}
+		if r.Error == "" && d.known.Permanent { // the watch may have missed that there is room again
+			p.postToLoop(ctx, func() { p.core.retryRejected(o, r.Revision) })
 		}
 	}
 	maps.DeleteFunc(found, func(_ string, d *difference) bool { return d.Component == "" || !d.isNews(newest) })

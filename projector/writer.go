@@ -73,9 +73,9 @@ type writer struct {
 	throttled bool
 
 	// refused is set if the last write has failed with a permanent error.
-	// refusedRevision is the revision in its receipt.
-	refused         bool
-	refusedRevision uint64
+	// revision is the revision in its receipt.
+	refused  bool
+	revision uint64
 
 	isUndone bool      // somebody has changed a part of the object that the journal does not know
 	repairs  int       // writes in a row that have undone a change by somebody else
@@ -357,7 +357,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	c.writerQueues[o.Target].finished(w)
 
 	w.updateRetryState(err)
-	w.refused, w.refusedRevision = errors.Is(err, ErrPermanent), receipt.Revision
+	w.refused, w.revision = errors.Is(err, ErrPermanent), receipt.Revision
 	if receipt.Wrote && c.isRepair(w, w.componentsToPush) {
 		w.countRepair(now, c.opts.jitter)
 	}
@@ -399,7 +399,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 }
 
 // rememberRejected remembers entries that the target can't store, so that they
-// are not written again and again.
+// are not written again until the object changes.
 func (w *writer) rememberRejected(receipt Receipt) {
 	w.rejectedIntents = nil
 	for name := range receipt.Rejected {
@@ -407,6 +407,14 @@ func (w *writer) rememberRejected(receipt Receipt) {
 			w.rejectedIntents = map[string]uint64{}
 		}
 		w.rejectedIntents[name] = w.document.Entries[name].Sequence
+	}
+}
+
+// retryRejected has an object with rejected entries written again, if it is no longer at the revision of the rejection.
+func (c *Core) retryRejected(o Object, revision uint64) {
+	if w := c.writers[o]; w != nil && len(w.rejectedIntents) > 0 && revision != w.revision {
+		c.wakeWriter(o)
+		w.mustVerifyObject, w.bypassCache = true, true
 	}
 }
 

@@ -39,6 +39,9 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	if errors.Is(err, projector.ErrPermanent) && len(components) > 0 {
 		o.refused.Store(&components[0])
 	}
+	for component := range receipt.Rejected { // the text in its way may go, which changes no leader
+		o.refused.Store(&component)
+	}
 	return receipt, err
 }
 

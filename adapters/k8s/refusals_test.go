@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -91,4 +92,20 @@ func TestAnyChangeOfARefusingObjectAsksForAPush(t *testing.T) {
 
 	w.patch("leaders", `{"metadata": {"labels": {"team": "shop"}}}`)
 	require.Equal(t, projector.Observation{Component: "restserver", Outdated: true}, obs.next())
+}
+
+func TestAnyChangeOfAFullConfigMapAsksForAPush(t *testing.T) {
+	w := newWorkspace(t)
+	w.create(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "leaders"}, Data: map[string]string{"bundle": strings.Repeat("x", 1_000_000)}})
+	spec := w.flink()
+	spec.Components = []string{"restserver"}
+	target := connect(t, w.config, spec)
+	obs := observe(t, target)
+	for obs.next().Gap {
+	}
+	require.ErrorContains(t, w.push(target, oneLeader(7, 0)).Rejected["restserver"], "the ConfigMap is full")
+
+	w.patch("leaders", `{"data": {"bundle": null}}`)
+	require.Equal(t, projector.Observation{Component: "restserver", Outdated: true}, obs.next())
+	require.Equal(t, []string{"restserver"}, w.push(target, oneLeader(7, 0)).Changed)
 }
