@@ -76,3 +76,14 @@ func TestServiceIsWrittenAtTheEndOfATerm(t *testing.T) {
 	h.run()
 	finishWrite()
 }
+
+func TestNewServiceCausesNoPushToOtherTargets(t *testing.T) {
+	h := newHarness(t)
+	core := h.start(settings())
+	h.discover(core, "old")
+	h.confirm("web", "S1", "http://a")
+	h.finishPush(core, written, nil)
+	h.discover(core, "old", "new")
+	require.Equal(t, "new", h.finishPush(core, written, nil).Object.Target)
+	require.Empty(t, core.writes)
+}
