@@ -84,7 +84,7 @@ func (p *Projector) tryScan(ctx context.Context) (ok bool) {
 			for _, e := range entries {
 				if g := v.Group(e.Group); g != nil && g.Components[e.Component] != nil {
 					c := g.Components[e.Component]
-					isShown[c] = e.Sequence == c.Shown && e.Epoch == c.Epoch && e.Phase == c.Phase() && e.Leader.Equal(c.Leader())
+					isShown[c] = e.shows(new(bucketEntry(g, c)), v.Sequence())
 				} else if v.DelistAfter() != 0 {
 					p.queueDrop(e.Group, e.Component, v.Sequence())
 				}

@@ -23,6 +23,7 @@ func (c *Core) isConfigured(group string) bool {
 // delist drops what the core has about the subject of an applied [journal.Forget].
 func (c *Core) delist(d *journal.Forget, result view.Result) {
 	g := result.Group
+	delete(c.unusualStates, result.Component)
 	for _, name := range d.Candidates {
 		key := candidateKey{g.Name, name}
 		delete(c.leases.heartbeats, key)

@@ -151,12 +151,8 @@ func (c *Core) buildBucketDocument(g *view.Group, w *writer) (doc *Document, due
 		Component: component.Name,
 		Projector: c.takeoverSequence,
 		Sequence:  component.Shown,
-		Entries: map[string]Entry{component.Name: {
-			Sequence: component.Shown,
-			Epoch:    component.Epoch,
-			Phase:    component.Phase(),
-			Leader:   component.Leader(),
-		}},
+		Seen:      c.view.Sequence(),
+		Entries:   map[string]Entry{component.Name: bucketEntry(g, component)},
 	}
 	return doc, []string{component.Name}
 }

@@ -65,6 +65,9 @@ type Document struct {
 	// active instance. See [Target] for when to call it.
 	Recheck func(context.Context) error
 
+	// Seen is only for the built-in bucket. It is the newest record, by which a change of [Entry.State] is fenced.
+	Seen uint64
+
 	retires bool // the object is to be removed after the push
 }
 
@@ -75,6 +78,10 @@ type Entry struct {
 	Granted  time.Time           // start of that term, or zero if there is a newer one
 	Phase    string              // phase of the component: vacant, granted or confirmed
 	Leader   *journal.LeaderInfo // if nil, the object must show no leader
+
+	// These two are only for the built-in bucket, where Epoch is that of the newest term.
+	State       string // as in the route leader
+	LeaderEpoch uint64 // epoch of the term that Leader comes from
 
 	// Settled is set if an earlier push has already removed the entry. If
 	// the object shows one now, somebody else has written it, and it stays.
@@ -138,6 +145,9 @@ type Observation struct {
 	Revision  uint64              // backend revision of the object; rises with each change
 	Sequence  uint64              // fence of the object, or 0 if it has none
 	Entry     *journal.LeaderInfo // nil if the object shows no leader
+
+	// State is [Entry.State] in the built-in bucket.
+	State string
 
 	// Owner is the journal that the object names, if any.
 	Owner string

@@ -32,18 +32,18 @@ func TestBucketIsReadableByAnyClient(t *testing.T) {
 	require.NoError(t, err)
 	e, err := plain.Get(t.Context(), "flink=2Eprod.job=2Fa=3A1")
 	require.NoError(t, err)
-	require.JSONEq(t, `{"sequence":7,"epoch":7,"phase":"confirmed","leader":
-		{"session":"s1","candidate":"jm-1","address":"http://jm-1:8081","properties":{"a":"1","b":"2"}}}`, string(e.Value()))
+	require.JSONEq(t, `{"sequence":7,"epoch":7,"phase":"confirmed","state":"confirmed","leader":
+		{"epoch":7,"session":"s1","candidate":"jm-1","address":"http://jm-1:8081","properties":{"a":"1","b":"2"}}}`, string(e.Value()))
 
 	_, err = bucket.Push(t.Context(), document("flink.prod", "job/a:1", 8, nil))
 	require.NoError(t, err)
 	e, err = plain.Get(t.Context(), "flink=2Eprod.job=2Fa=3A1")
 	require.NoError(t, err)
-	require.JSONEq(t, `{"sequence":8,"epoch":8,"phase":"confirmed","leader":null}`, string(e.Value()))
+	require.JSONEq(t, `{"sequence":8,"epoch":8,"phase":"confirmed","state":"confirmed","leader":null}`, string(e.Value()))
 	got, ok, err := bucket.Get(t.Context(), "flink.prod", "job/a:1")
 	require.NoError(t, err)
 	require.True(t, ok)
-	require.Equal(t, kv.Leader{Sequence: 8, Epoch: 8, Phase: "confirmed"}, got)
+	require.Equal(t, kv.Leader{Sequence: 8, Epoch: 8, Phase: "confirmed", State: "confirmed"}, got)
 	_, ok, err = bucket.Get(t.Context(), "flink.prod", "other")
 	require.NoError(t, err)
 	require.False(t, ok)

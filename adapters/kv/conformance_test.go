@@ -65,7 +65,7 @@ func (o *object) Read(tb testing.TB) conformance.Shown {
 	l, _ := o.read(tb)
 	shown := conformance.Shown{Sequence: l.Sequence, Entries: map[string]journal.LeaderInfo{}}
 	if l.Leader != nil {
-		shown.Entries[conformance.First] = *l.Leader
+		shown.Entries[conformance.First] = l.Leader.LeaderInfo
 	}
 	return shown
 }
@@ -87,7 +87,9 @@ func (o *object) Write(tb testing.TB, change conformance.Change) {
 	}
 	l, _ := o.read(tb)
 	if leader, ok := change.Entries[conformance.First]; ok {
-		l.Leader = leader
+		if l.Leader = nil; leader != nil {
+			l.Leader = &kv.Info{LeaderInfo: *leader}
+		}
 	}
 	if change.Sequence != 0 || change.Unfence {
 		l.Sequence = change.Sequence
@@ -221,7 +223,7 @@ func open(tb testing.TB, js jetstream.JetStream) *kv.Bucket {
 
 func document(group, component string, sequence uint64, leader *journal.LeaderInfo) *projector.Document {
 	return &projector.Document{Group: group, Component: component, Sequence: sequence, Projector: 1, Entries: map[string]projector.Entry{
-		component: {Sequence: sequence, Epoch: sequence, Phase: "confirmed", Leader: leader},
+		component: {Sequence: sequence, Epoch: sequence, Phase: "confirmed", State: "confirmed", Leader: leader, LeaderEpoch: sequence},
 	}}
 }
 

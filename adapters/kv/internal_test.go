@@ -58,6 +58,7 @@ func FuzzValue(f *testing.F) {
 		require.NoError(t, err)
 		decoded, ok := decode(encoded)
 		require.True(t, ok)
-		require.True(t, l.equal(decoded))
+		require.True(t, l.hasSameContent(decoded))
+		require.Equal(t, l.Sequence, decoded.Sequence)
 	})
 }

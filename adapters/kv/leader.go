@@ -6,21 +6,46 @@ import (
 	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/projector"
 )
 
 // Leader is the JSON value that clients read from a component's key:
 //
-//	{"sequence":120,"epoch":118,"phase":"confirmed","leader":{...}}
+//	{"sequence":120,"epoch":118,"phase":"confirmed","state":"confirmed","leader":{"epoch":118,...}}
 type Leader struct {
-	// Sequence is the position of the journal record that last changed one of
-	// the other fields. A value is never replaced by one with a lower sequence.
+	// Sequence is a position in the journal at which the other fields held. It rises
+	// when they change, and a value is never replaced by one with a lower sequence.
 	Sequence uint64 `json:"sequence"`
 
-	// Epoch identifies the term of leadership, and rises with each new one.
+	// Epoch identifies the newest term of leadership, and rises with each new one.
 	Epoch uint64 `json:"epoch"`
 
-	Phase  string              `json:"phase"`  // state of the term: vacant, granted or confirmed
-	Leader *journal.LeaderInfo `json:"leader"` // leader info; null if there is no leader
+	Phase  string `json:"phase"`          // of that term: vacant, granted or confirmed
+	State  string `json:"state,omitzero"` // as in the route leader
+	Leader *Info  `json:"leader"`         // null if there is no leader
+}
+
+// Info is the leader that has confirmed last. Until the newest term is confirmed, that is a former one.
+type Info struct {
+	Epoch uint64 `json:"epoch,omitzero"` // of its own term
+	journal.LeaderInfo
+}
+
+func leaderOf(sequence uint64, e *projector.Entry) Leader {
+	l := Leader{Sequence: sequence, Epoch: e.Epoch, Phase: e.Phase, State: e.State}
+	if e.Leader != nil {
+		l.Leader = &Info{Epoch: e.LeaderEpoch, LeaderInfo: *e.Leader}
+	}
+	return l
+}
+
+// asEntry is the reverse of leaderOf.
+func (l Leader) asEntry() projector.Entry {
+	e := projector.Entry{Sequence: l.Sequence, Epoch: l.Epoch, Phase: l.Phase, State: l.State}
+	if l.Leader != nil {
+		e.Leader, e.LeaderEpoch = &l.Leader.LeaderInfo, l.Leader.Epoch
+	}
+	return e
 }
 
 // entry is the content of a key at one revision.
@@ -46,9 +71,12 @@ func decode(text []byte) (l Leader, valid bool) {
 	return l, true
 }
 
-func (l Leader) equal(other Leader) bool {
-	return l.Sequence == other.Sequence &&
-		l.Epoch == other.Epoch &&
-		l.Phase == other.Phase &&
-		l.Leader.Equal(other.Leader)
+// hasSameContent ignores the sequence.
+func (l Leader) hasSameContent(other Leader) bool {
+	a, b := l.asEntry(), other.asEntry()
+	return l.hasSameTerm(other) && a.State == b.State && a.LeaderEpoch == b.LeaderEpoch && a.Leader.Equal(b.Leader)
+}
+
+func (l Leader) hasSameTerm(other Leader) bool {
+	return l.Epoch == other.Epoch && l.Phase == other.Phase
 }

@@ -37,13 +37,16 @@ func (b *Bucket) Push(ctx context.Context, doc *projector.Document) (projector.R
 		// An earlier push has already withdrawn this leader.
 		return unchanged, nil
 	}
-	next := Leader{Sequence: doc.Sequence, Epoch: e.Epoch, Phase: e.Phase, Leader: e.Leader}
-	if current.valid && current.leader.Sequence > next.Sequence {
-		return unchanged, fmt.Errorf("key %s: %w: %d, not %d",
-			key, projector.ErrSuperseded, current.leader.Sequence, next.Sequence)
-	}
-	if current.valid && current.leader.equal(next) {
+	stored, next := current.leader, leaderOf(doc.Sequence, &e)
+	switch {
+	case !current.valid:
+	case stored.Sequence > highestSequence(doc, stored, next):
+		return unchanged, fmt.Errorf("key %s: %w: %d, not %d", key, projector.ErrSuperseded, stored.Sequence, next.Sequence)
+	case stored.Sequence >= next.Sequence && stored.hasSameContent(next):
 		return unchanged, nil
+	}
+	if next.State != next.Phase || stored.Sequence > next.Sequence {
+		next.Sequence = max(next.Sequence, doc.Seen) // the state may have changed after the document's record
 	}
 
 	written, err := b.replace(ctx, key, current, next)
@@ -51,17 +54,20 @@ func (b *Bucket) Push(ctx context.Context, doc *projector.Document) (projector.R
 		return projector.Receipt{}, err
 	}
 	receipt := projector.Receipt{Revision: written.revision, Wrote: true}
-	if !differsInSequenceOnly(current, next) {
+	if !current.valid || !stored.hasSameContent(next) {
 		receipt.Changed = []string{doc.Component}
 	}
 	return receipt, nil
 }
 
-// differsInSequenceOnly reports whether a write leaves the leader, the epoch
-// and the phase as they are.
-func differsInSequenceOnly(current entry, next Leader) bool {
-	current.leader.Sequence = next.Sequence
-	return current.valid && current.leader.equal(next)
+// highestSequence returns the highest sequence that a value may have to be replaced by next. A change of the state
+// raises it beyond that of the document, but not beyond the writer's newest record. For another term
+// that allowance would be wrong, since a journal that was restored from a backup has not seen all terms.
+func highestSequence(doc *projector.Document, stored, next Leader) uint64 {
+	if stored.hasSameTerm(next) {
+		return max(doc.Sequence, doc.Seen)
+	}
+	return doc.Sequence
 }
 
 // currentEntry returns the entry of a key. It comes from the cache, unless the

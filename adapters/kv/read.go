@@ -30,7 +30,8 @@ func (t *target) Read(ctx context.Context, components []string) ([]projector.Obs
 			Component: component,
 			Revision:  e.revision,
 			Sequence:  e.leader.Sequence,
-			Entry:     e.leader.Leader,
+			Entry:     e.leader.asEntry().Leader,
+			State:     e.leader.State,
 		})
 	}
 	return observations, nil

@@ -71,8 +71,7 @@ func (b *Bucket) scan(ctx context.Context, visit func([]projector.StoredEntry)) 
 		}
 		if group, component, ok := journal.ParseKey(stored.Key()); ok {
 			l, _ := decode(stored.Value())
-			e := projector.Entry{Sequence: l.Sequence, Epoch: l.Epoch, Phase: l.Phase, Leader: l.Leader}
-			portion = append(portion, projector.StoredEntry{Group: group, Component: component, Entry: e})
+			portion = append(portion, projector.StoredEntry{Group: group, Component: component, Entry: l.asEntry()})
 		}
 	}
 }

@@ -13,10 +13,9 @@ import (
 // Values of [api.Leader.State], in addition to the phases of a component without
 // a confirmed term. Clients should use a leader only if it is confirmed.
 const (
-	LeaderConfirmed = "confirmed" // elected, and has announced its address
-	LeaderWithdrawn = "withdrawn" // its address has been withdrawn
-	LeaderLapsed    = "lapsed"    // its lease has expired
-	LeaderUnknown   = "unknown"   // the external election, or the renewals, cannot be observed
+	LeaderConfirmed = tracker.ServedConfirmed
+	LeaderLapsed    = tracker.ServedLapsed
+	LeaderUnknown   = tracker.ServedUnknown
 )
 
 // Words are the two names that the API has for a component's state.
@@ -25,9 +24,9 @@ type Words struct {
 	Served string // by the route leader, for clients that ask whether they may use the address
 }
 
-// WordsOf is the only function that turns a state into words. In each switch the first case that holds counts.
+// WordsOf turns a state into words. The first case that holds counts.
 func WordsOf(g *view.Group, c *view.Component, s *tracker.State) Words {
-	w := Words{Shown: c.Phase(), Served: c.Phase()}
+	w := Words{Shown: c.Phase(), Served: s.Served(c)}
 	isConfirmed := c.Phase() == LeaderConfirmed
 	switch {
 	case c.Term == nil && hasObservedEntry(g, c):
@@ -44,20 +43,6 @@ func WordsOf(g *view.Group, c *view.Component, s *tracker.State) Words {
 		w.Shown = LeaderLapsed
 	case isConfirmed && HolderFault(g, c) != "":
 		w.Shown = "unhealthy"
-	}
-
-	switch {
-	case s.Availability == view.NotKnown && (c.FromObserver() || c.IsFromBackup()):
-		w.Served = LeaderUnknown
-	case !isConfirmed:
-	case c.Leader() == nil:
-		w.Served = LeaderWithdrawn
-	case s.Availability == view.Down && c.Vacancy().End == journal.EndLapsed, s.HasLeaseExpired:
-		w.Served = LeaderLapsed
-	case s.Availability == view.NotKnown:
-		w.Served = LeaderUnknown
-	case s.Availability != view.Led && !s.HasStopped && Readiness(c) != "false": // either field already says that it does not work
-		w.Served = LeaderWithdrawn
 	}
 	return w
 }
