@@ -86,16 +86,23 @@ func (d *decider) hasDrifted(t *Target) bool {
 func (d *decider) driftReason(target string) string {
 	t := d.component.Targets[target]
 	if d.hasLasted(t.OutSince) {
-		return fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince))
+		return d.withLastError(fmt.Sprintf("%s has been out of sync since %s", target, formatTime(t.OutSince)), t)
 	}
 	if since := t.UnknownSince.timeOrZero(); d.hasLasted(since) {
-		return fmt.Sprintf("the content of %s has not been known since %s", target, formatTime(since))
+		return d.withLastError(fmt.Sprintf("the content of %s has not been known since %s", target, formatTime(since)), t)
 	}
 	reason := fmt.Sprintf("%s was changed by others %d times within %s", target, driftAlertThreshold, d.group.Policy.Health.Window)
 	if t.Writer != "" {
 		reason += ", last by " + truncate(t.Writer)
 	}
 	return reason
+}
+
+func (d *decider) withLastError(text string, t *Target) string {
+	if t.Error == "" || !d.group.has(feature.UnshownLeaders) {
+		return text
+	}
+	return text + ": " + t.Error
 }
 
 // describeLockMismatch describes the difference between a component's term and
@@ -137,7 +144,7 @@ func (d *decider) awaitsDroppedLock() bool {
 }
 
 // updateTargetFailingAlert keeps the alert TargetFailing active while a write
-// to a target is failing with a permanent error, or a target keeps a former leader.
+// to a target is failing with a permanent error, or a target keeps a former leader or lacks the present one.
 func (d *decider) updateTargetFailingAlert() {
 	for i := range d.group.Targets {
 		name := d.group.Targets[i].Name
@@ -160,7 +167,14 @@ func (d *decider) updateTargetFailingAlert() {
 			return
 		}
 	}
-	d.clearAlert(alertTargetFailing, "no target refuses the write any more", d.intentSequence())
+	for i := range d.group.Targets {
+		spec := &d.group.Targets[i]
+		if t := d.component.Targets[spec.Name]; t != nil && d.isWritten(spec) && d.lacksLeader(t) {
+			d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string { return d.describeLackingLeader(spec.Name, t) })
+			return
+		}
+	}
+	d.clearAlert(alertTargetFailing, "no target is failing any more", d.intentSequence())
 }
 
 // keepsFormerLeader reports whether a target has sent its clients to the wrong
@@ -175,6 +189,29 @@ func (d *decider) keepsFormerLeader(t *Target) bool {
 	}
 	// Between two such edits the alert stays, with the text that names the wrong entry.
 	return !d.isDescribing && isAlertActive(c.Alerts, alertTargetFailing) && d.isFoughtOver(t)
+}
+
+// lacksLeader reports whether a target has shown nobody for a minute in which a confirmed leader has worked (rule TargetFailing).
+func (d *decider) lacksLeader(t *Target) bool {
+	g, c := d.group, d.component
+	state, _ := g.Availability(c)
+	switch {
+	case !g.has(feature.UnshownLeaders), c.Leader() == nil:
+		return false
+	case t.Entry != nil, t.OutSince.IsZero(): // a target that can't be read may well have kept its entry
+		return false
+	case isAlertActive(c.Alerts, alertTargetFailing): // neither a failover nor a silence has repaired the target
+		return state != NotWanted
+	case state != Led, c.Term == nil, c.Term.Session != c.Leader().Session, !d.leaseExpiredSince().IsZero():
+		return false
+	}
+	// After its own absence, journald first gets the time to write.
+	return d.hasListened(maxTime(t.OutSince, c.Term.Began.timeOrZero()), d.delay, time.Duration(g.Policy.LeaderlessAfter))
+}
+
+func (d *decider) describeLackingLeader(target string, t *Target) string {
+	return d.withLastError(fmt.Sprintf("%s has shown no leader since %s, although %s has confirmed",
+		target, formatTime(t.OutSince), truncate(d.component.Leader().Candidate)), t)
 }
 
 // isFoughtOver reports whether somebody has kept undoing the repairs of a target

@@ -228,7 +228,7 @@ groups:
         annotations:
           summary: "A target fails to publish the leader of {{ $labels.group }}/{{ $labels.component }}"
           description: >-
-            The target still names a former leader after a minute, or refuses writes. journald may lack a permission, or the target may
+            The target has named a former leader or nobody for a minute, or refuses writes. journald may lack a right, or the target may
             belong to another journal. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
       - alert: SoleUnhealthy
         expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
