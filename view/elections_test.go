@@ -54,7 +54,8 @@ func (g *generator) requireSafe(p *view.Proposal) {
 				require.True(g.t, isOvertaken || isForgotten, "%+v", cause)
 				continue
 			}
-			if hasCandidate(group, p.Component) {
+			clears := d.Reason == "expired" && group.Policy.OnRevoke == policy.Clear && c.Leader() != nil // rule LeaseExpiry
+			if hasCandidate(group, p.Component) && !clears {
 				require.IsType(g.t, &journal.Grant{}, p.Data[i+1])
 			}
 		case *journal.Grant:

@@ -30,6 +30,7 @@ var (
 		{place: 20, apply: (*decider).delistComponent, since: feature.Delisting},
 		{place: 21, apply: (*decider).endOvertakenTerm, since: feature.TermOrder},
 		{place: 22, apply: (*decider).relayYield, since: feature.TermOrder},
+		{place: 33, apply: (*decider).clearLapsedLeader, since: feature.ClearedLapses},
 	}
 
 	groupElections = []rule{

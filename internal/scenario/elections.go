@@ -8,6 +8,7 @@ import (
 	"encoding/json/jsontext"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
 )
@@ -94,6 +95,8 @@ func (w *world) checkElection(r *journal.Record, result view.Result) {
 		switch {
 		case d.Decision == nil: // the holder itself has revoked the term
 			delete(w.heartbeats.confirmedHolders, sessionKey{c.Name, d.Session})
+		case d.Reason == words.Expired && c.Intent != nil && c.Intent.Sequence == r.Sequence:
+			// With onRevoke: clear, the removal of the address waits for no successor (rule LeaseExpiry).
 		case result.Verdict == view.Applied && w.hasCandidate(c.Name) && !c.IsJob():
 			w.awaitsGrant = c.Name
 		}
