@@ -116,3 +116,7 @@ func TestTokenWithoutFile(t *testing.T) {
 	require.Zero(t, r.code, r.err)
 	require.Contains(t, r.err, fmt.Sprintf("\nalice sha256:%x\n", sha256.Sum256([]byte(strings.TrimSpace(r.out)))))
 }
+
+func TestMissingFlagIsAUsageError(t *testing.T) {
+	requireExit(t, call(t.Context(), "", nil, "auth", "can-i", "read"), cli.ExitUsage, `"as" not set`)
+}

@@ -81,9 +81,9 @@ func newRoot(p *cli.Process, parsed *bool) *cobra.Command {
 				signal.Stop(p.Hangups) // it ends with its terminal
 			}
 
-			// cobra would check for mutually exclusive flags only after this
-			// hook, too late to count as a usage error.
-			err := c.ValidateFlagGroups()
+			// cobra would check for required and mutually exclusive flags only after
+			// this hook, too late to count as a usage error.
+			err := errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())
 			if err == nil && remote.Timeout <= 0 {
 				err = fmt.Errorf("--timeout %s must be above 0", remote.Timeout)
 			}
