@@ -38,8 +38,11 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 	}
 	for name, component := range componentsOf(g, spec, w.object) {
 		t := component.Targets[spec.Name]
-		if component.Intent == nil || component.MayHaveLostConfirm() || (t != nil && t.Retired) {
+		if component.Intent == nil || (t != nil && t.Retired) {
 			continue
+		}
+		if component.IsWithheld() || g.MayHaveLostConfirm(component) {
+			continue // its entry stays as it is, also if others write a shared object
 		}
 		doc.retires = doc.Component != "" && c.isRetiring(spec, component)
 		adopts := adoptsNow(component, t)
@@ -142,7 +145,7 @@ func componentsOf(g *view.Group, spec *journal.Target, o Object) map[string]*vie
 func (c *Core) buildBucketDocument(g *view.Group, w *writer) (doc *Document, due []string) {
 	component := g.Components[w.object.Component]
 	isDue := w.needsAnotherWrite || w.failures > 0
-	if component == nil || component.Shown == 0 || !isDue || component.IsFromBackup() {
+	if component == nil || component.Shown == 0 || !isDue || component.IsWithheld() {
 		return nil, nil
 	}
 

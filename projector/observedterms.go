@@ -93,11 +93,6 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	if o.Gap {
 		return t.interrupt(ctx)
 	}
-	showsComponent := func(spec journal.Target) bool { return spec.Shows(o.Component) }
-	if slices.ContainsFunc(t.writtenTargets, showsComponent) {
-		return t.resume(ctx)
-	}
-
 	election := observer.Election{
 		Key:    observer.Key{Group: t.group, Component: o.Component},
 		Leader: leaderIn(&o),
@@ -109,7 +104,7 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	}
 	election.IsUnpublished = o.Holder != ""
 
-	err := t.recorder.Record(ctx, election)
+	err := t.recordElection(ctx, &election)
 	if errors.Is(err, journal.ErrInvalid) {
 		// Returning the error would end the watch of all components.
 		t.logger.WarnContext(ctx, "observed leader not recorded",
@@ -120,6 +115,17 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 		return err
 	}
 	return t.resume(ctx)
+}
+
+func (t *observedTerms) recordElection(ctx context.Context, e *observer.Election) error {
+	showsComponent := func(spec journal.Target) bool { return spec.Shows(e.Component) }
+	if slices.ContainsFunc(t.writtenTargets, showsComponent) { // its service reports the terms
+		return t.recorder.RepeatBackupGrant(ctx, e)
+	}
+	if err := t.recorder.Record(ctx, *e); err != nil {
+		return err
+	}
+	return t.recorder.EndLostTime(ctx, e.Key)
 }
 
 // leaderIn returns the leader in an observation, or nil. Flink's entries don't

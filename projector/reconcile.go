@@ -184,6 +184,7 @@ func (c *Core) knownContent(o Object) map[string]*difference {
 	for name, component := range componentsOf(g, spec, o) {
 		if t := component.Targets[o.Target]; isCompared(spec, component) {
 			known[name] = &difference{spec: *spec, known: *cmp.Or(t, &view.Target{}), isUnused: t == nil}
+			known[name].known.Due = t != nil && t.Due && !component.IsWithheld() // no write will tell the content
 		}
 	}
 	return known

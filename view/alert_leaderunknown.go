@@ -17,22 +17,30 @@ func (d *decider) pageUnknownLeader() {
 	if d.keepPage(alertLeaderUnknown) || !d.group.isProofOwed(c) || c.lossPage() != nil || isAlertActive(d.group.Alerts, alertLeaderUnknown) {
 		return
 	}
-	if d.isPageDue(earliest(c.LeaderlessSince, c.OpenInterruption().Since)) && d.isWanted() {
+	if d.isUnknownTooLong() {
 		d.raiseAlert(alertLeaderUnknown, 0, d.describeUnknownLeader)
 	}
 }
 
+func (d *decider) isUnknownTooLong() bool {
+	c := d.component
+	if c.IsFromBackup() && c.LeaderlessSince.IsZero() {
+		return d.hasDissentLasted()
+	}
+	return d.isPageDue(earliest(c.LeaderlessSince, c.OpenInterruption().Since)) && d.isWanted()
+}
+
 func (d *decider) describeUnknownLeader() string {
 	i := d.component.OpenInterruption()
-	return fmt.Sprintf("no leader is known to have worked since %s: %s; %s",
-		formatTime(earliest(d.component.LeaderlessSince, i.Since)), truncate(i.Reason), d.nextSteps())
+	return fmt.Sprintf("no leader is known to have worked since %s: %s%s; %s",
+		formatTime(earliest(d.component.LeaderlessSince, i.Since)), truncate(i.Reason), d.describeDissent(), d.stepsForUnknownLeader())
 }
 
 // isProofOwed reports whether the leader of this component alone is unknown, and that is a case for rule LeaderUnknown.
-// A leader from a backup is none, since it owes only the signs of life that it has promised.
+// A leader from a backup that all targets show is none, since it owes only the signs of life that it has promised.
 func (g *Group) isProofOwed(c *Component) bool {
 	return c.OpenInterruption() != nil && !g.UnobservedSince(c).IsZero() && !c.LacksSigns() &&
-		(!c.IsFromBackup() || !c.LeaderlessSince.IsZero())
+		(!c.IsFromBackup() || !c.LeaderlessSince.IsZero() || g.hasDissentingTarget(c))
 }
 
 // pageBlindObserver has one page for all elections of a group that are out of sight. It ends once each is led or has its own.
@@ -117,8 +125,9 @@ func (g *Group) hasObservedElection() bool {
 func (d *decider) updateUnknownLeaderAlert() {
 	var reason string
 	pages := d.group.has(feature.WantedLeaders) && d.group.isProofOwed(d.component) && d.group.recordedDemand(d.component) == wanted
-	if i := d.component.OpenInterruption(); i != nil && !pages && !d.component.LacksSigns() && d.hasStayedUnknown(i.Since) {
-		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason + "; " + d.nextSteps()
+	needsWarning := !pages && !d.component.LacksSigns() && !d.group.isLostTimeHarmless(d.component)
+	if i := d.component.OpenInterruption(); i != nil && needsWarning && d.hasStayedUnknown(i.Since) {
+		reason = "the leader is not known since " + formatTime(i.Since) + ": " + i.Reason + "; " + d.stepsForUnknownLeader()
 	}
 	if reason == "" && isAlertActive(d.component.Alerts, alertLeaderSilent) && !d.isAudit {
 		return // the lost time of a restore has ended, but the leader is no better known

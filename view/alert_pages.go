@@ -55,7 +55,7 @@ func (d *decider) keepPage(name string) (isOpen bool) {
 // isGivenUp reports whether nobody wants a leader. The pause between two starts of a crash loop does not show that.
 func (d *decider) isGivenUp() bool {
 	g, c, s := d.group, d.component, d.component.handoverState().Failures
-	if state, _ := g.Availability(c); state == Led || g.recordedDemand(c) == wanted {
+	if state, _ := g.Availability(c); state == Led || g.recordedDemand(c) == wanted || g.hasDissentingTarget(c) {
 		return false
 	}
 	return c.HasEnded() || !s.IsLoop() || d.deadlinePassed(s.Last.Add(g.trialTime()))

@@ -98,16 +98,22 @@ func (f *recordApplier) applyVacancy(d *journal.Watch) *LateGap {
 func (f *recordApplier) applyUnknownLeader(d *journal.Watch) {
 	c, h := f.component, f.component.observedHandover()
 	since, open := minTime(d.Since.UTC(), f.view.time), c.OpenInterruption()
+	beginsLostTime := f.beginsLostTime(d)
+	if beginsLostTime {
+		f.group.withhold(c)
+	}
 	switch {
 	case d.Until.IsZero() && open == nil:
 		i := Interruption{Observer: d.Target, Since: since, Reason: d.Reason}
 		h.Interruptions = keepNewest(append(h.Interruptions, i), maxInterruptions)
 		f.noteContention(c)
 	case open == nil:
-	case d.Until.IsZero() && c.LacksSigns(): // it now lasts until the observer knows more
+	case beginsLostTime, d.Until.IsZero() && c.LacksSigns(): // it now lasts until the observer knows more
 		open.Observer, open.Reason = d.Target, d.Reason
 	case d.Until.IsZero():
 		open.Reason = d.Reason
+	case c.AwaitsNews(): // the note does not say that the observer has seen this very term
+		open.Observer, open.Reason = RestoreObserver, RestoreReason
 	case d.Until.After(d.Since):
 		open.Until = maxTime(d.Until.UTC(), open.Since)
 	default: // the journal has all that happened meanwhile

@@ -56,7 +56,7 @@ func (f *recordApplier) takeObjects(d *journal.Policy) judgement {
 func (t *Target) adopt(c *Component, now time.Time) {
 	t.Adopts = true
 	switch {
-	case c.Intent == nil || c.IsFromBackup():
+	case c.Intent == nil || c.IsWithheld():
 	case c.Intent.Leader != nil:
 		t.markPending(now)
 	default:

@@ -20,7 +20,7 @@ func TestPureImports(t *testing.T) {
 	require.NoError(t, err)
 	allowed := []string{
 		"cmp", "container/heap", "crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "hash", "io", "maps", "math", "reflect", "slices", "strconv", "strings",
-		"hash/fnv", "sync", "time",
+		"hash/fnv", "iter", "sync", "time",
 		"encoding/json/v2", "encoding/json/jsontext",
 		"github.com/leadership-journal/journald/internal/lib/indexheap", "github.com/leadership-journal/journald/journal",
 		"github.com/leadership-journal/journald/internal/lib/feature", "github.com/leadership-journal/journald/policy",

@@ -1,18 +1,32 @@
 package view
 
 import (
+	"iter"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/policy"
 )
+
+// A leader from a backup replaces nothing and removes nothing (rule BackupLeader). An external election has gone on
+// in the lost time, so a target may show a successor that works, or may lag and show a leader that is long gone.
+// What journald's own targets show therefore proves nothing, and neither does the end of the backup's term.
+//
+//	record                                 who leads   the targets
+//	the note of the restore                not known   keep what they show
+//	news of the backup's confirmed term    known       get its intent, with a new fence
+//	the grant of an unconfirmed term       known       keep what they show
+//	an observer sees that nobody leads     known       keep what they show
+//	a confirmation, or `forget`            known       get the new intent
 
 // RestoreObserver names the interruptions with which a restore marks the lost time.
 const RestoreObserver = "restore"
 
-// IsFromBackup reports whether all that is known of an external election comes from
-// a backup. Its leader may have changed in the lost time, and targets may show the
-// right one. So it counts as not known, and is not published.
+// RestoreReason is the reason in the records of a restore.
+const RestoreReason = "the journal was restored from a backup"
+
+// IsFromBackup reports whether the lost time of a restore still lasts, so that it is not known who leads.
 func (c *Component) IsFromBackup() bool {
 	i := c.OpenInterruption()
 	return i != nil && i.isLostTime()
@@ -22,16 +36,18 @@ func (i *Interruption) isLostTime() bool {
 	return i.Observer == RestoreObserver && i.Reason == RestoreReason
 }
 
-// MayHaveLostConfirm reports whether the targets may show a working leader whose confirm the backup lacks. A winner
-// that has only repeated its grant may be that leader, so nothing is written until it confirms.
-func (c *Component) MayHaveLostConfirm() bool {
-	lost, t := c.handoverState().Interruptions, c.Term
-	if len(lost) == 0 || !lost[len(lost)-1].isLostTime() {
-		return false
-	}
-	until := lost[len(lost)-1].Until
-	return until.IsZero() || (t != nil && !t.Confirmed && !t.recordedAt().After(until))
+// IsWithheld reports whether nothing may be written for a component, because its intent may be older than what the targets show.
+func (c *Component) IsWithheld() bool { return c.IsFromBackup() || c.hasBackupIntent() }
+
+func (c *Component) hasBackupIntent() bool { return c.Intent != nil && c.Intent.FromBackup }
+
+// AwaitsNews reports whether news of the open term would have its intent written.
+func (c *Component) AwaitsNews() bool {
+	return c.hasBackupIntent() && c.Term != nil && c.Term.Confirmed
 }
+
+// IsPublished reports whether a component has an address, or one that is still to be removed from a target.
+func (c *Component) IsPublished() bool { return c.Leader() != nil || c.needsPush() }
 
 // AwaitsLostLeader reports whether a leader that the backup lacks still has time to report.
 func (g *Group) AwaitsLostLeader(c *Component, now time.Time, live *Liveness) bool {
@@ -44,47 +60,134 @@ func (g *Group) LeavesTermToSuccessor(c *Component, now time.Time, live *Livenes
 	return g.AwaitsLostLeader(c, now, live) || (c.IsFromBackup() && !g.has(feature.LostSuccessors))
 }
 
-// RestoreReason is the reason in the records of a restore.
-const RestoreReason = "the journal was restored from a backup"
+// beginsLostTime reports whether a note is the one that a restore writes for an external election.
+func (f *recordApplier) beginsLostTime(d *journal.Watch) bool {
+	isRestore := d.Target == RestoreObserver && d.Reason == RestoreReason && d.Until.IsZero()
+	return isRestore && f.group.Policy.Election != policy.Managed && f.group.has(feature.BackupLeaders)
+}
 
-// endLostTime ends that state if the current record gives news of its component, and reports whether it has.
+// withhold marks the intent as the backup's. What the journal knows of the targets is as old, so they must be read again.
+func (g *Group) withhold(c *Component) {
+	if c.Intent == nil {
+		return
+	}
+	c.Intent.FromBackup = true
+	for _, t := range g.writtenTargets(c) {
+		t.Revision, t.State = 0, Unclear
+	}
+}
+
+// withholdsRemoval reports whether the withdrawal of an address could remove that of a successor.
+func (f *recordApplier) withholdsRemoval() bool {
+	return f.group.has(feature.BackupLeaders) && f.component.IsWithheld()
+}
+
+// endLostTime takes what the current record tells of a component from a backup, and reports whether it is better known now.
 func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	c := f.component
-	if c == nil || !c.IsFromBackup() {
+	switch {
+	case c == nil, !c.IsWithheld(), verdict != Applied && verdict != Duplicate:
+		return false
+	case !f.group.has(feature.BackupLeaders):
+		return f.endLostTimeByOldRules()
+	case f.isForget():
+		c.Intent.FromBackup = false
+	case !f.isNewsOfTerm(verdict):
+		return false
+	case c.AwaitsNews():
+		f.setIntent(c.Leader()) // with a fence above those of the lost time
+		c.Intent.FromBackup = false
+	case !c.IsFromBackup(): // the winner is known already, and has yet to confirm
 		return false
 	}
-	if (verdict != Applied && verdict != Duplicate) || !f.isNews(c) {
-		return false
-	}
-	c.OpenInterruption().Until, c.Shown = f.view.time, f.record.Sequence
-	if leader := c.Leader(); leader != nil && c.Term != nil && c.Term.Session == leader.Session && c.Intent.Sequence != f.record.Sequence {
-		f.setIntent(leader) // with a fence above those of the lost time
-	}
-	f.affectedComponents = append(f.affectedComponents, c)
+	f.closeLostTime()
 	return true
 }
 
-// isNews reports whether the record tells who leads. A join or a health result doesn't, since standbys send them too.
-// Nor does the end of the backup's term: a successor may have begun in the lost time, and the targets may show it.
-func (f *recordApplier) isNews(c *Component) bool {
-	isEndNews := !f.group.has(feature.LostSuccessors)
+func (f *recordApplier) closeLostTime() {
+	c := f.component
+	if c.IsFromBackup() {
+		c.OpenInterruption().Until, c.Shown = f.view.time, f.record.Sequence
+	}
+	f.affectedComponents = append(f.affectedComponents, c)
+}
+
+// isForget reports whether the record is an operator's order that has ended the election and withdrawn its address.
+func (f *recordApplier) isForget() bool {
+	c := f.component
+	return isFromOperator(&f.record.Event) && c.HasEnded() && c.Intent != nil && c.Intent.Sequence == f.record.Sequence
+}
+
+// isNewsOfTerm reports whether the record shows that the holder of the open term has its lock. A join or a health
+// result doesn't, since standbys send them too. Nor does an event that the backup has, and that is delivered again.
+func (f *recordApplier) isNewsOfTerm(verdict Verdict) bool {
+	t := f.component.Term
+	if t == nil {
+		return false
+	}
 	switch d := f.record.Event.Data.(type) {
-	case *journal.Grant, *journal.Confirm:
-		return true
-	case *journal.Ready:
-		return c.Term.Unvouched().Reason == ""
-	case *journal.Watch: // a target that still shows the backup's leader has had no other
-		if c.Term == nil && !isEndNews {
-			return c.Intent != nil && c.Intent.Leader == nil && c.Intent.Outdated(d.Entry, nil)
-		}
-		return c.Term != nil && d.Entry != nil && d.Entry.Session == c.Term.Session
-	case *journal.Release, *journal.Revoke:
-		return isEndNews
-	case *journal.Withdraw:
-		return isEndNews || c.HasEnded()
+	case *journal.Grant:
+		isNew := verdict == Applied || f.role == journal.RoleObserver || t.notes().RepeatedBy == f.record.Sequence
+		return d.Session == t.Session && isNew
+	case *journal.Confirm:
+		isNew := verdict == Applied || f.statedTime() > t.Began
+		return d.Session == t.Session && isNew
+	case *journal.Watch:
+		return d.Entry != nil && d.Entry.Session == t.Session && f.isSightOfHolder(d)
 	}
 	return false
 }
+
+// isSightOfHolder reports whether an entry is that of a lock's holder, in an object that journald only reads.
+func (f *recordApplier) isSightOfHolder(d *journal.Watch) bool {
+	switch spec := f.group.TargetSpec(d.Target); {
+	case spec == nil:
+		return f.isLockObservation(d)
+	case spec.Guarded: // the entry outlasts the lock
+		return d.Holder == f.component.Term.Candidate
+	default:
+		return spec.Observe
+	}
+}
+
+// IsBackupsHolder reports whether the holder of a lock is that of the open term, and has had the lock since before the
+// lost time. A service has its own names for its sessions, so only the time tells that it has not won again. That may be zero.
+func (c *Component) IsBackupsHolder(holder *journal.LeaderInfo, acquired time.Time) bool {
+	lost := c.OpenInterruption()
+	return lost != nil && !acquired.After(lost.Since) && (&ObservedLock{Holder: holder}).matchesTermHolder(c)
+}
+
+// writtenTargets returns the targets in which journald publishes a component, in the order of the policy.
+func (g *Group) writtenTargets(c *Component) iter.Seq2[string, *Target] {
+	return func(yield func(string, *Target) bool) {
+		for i := range g.Targets {
+			spec := &g.Targets[i]
+			t := c.Targets[spec.Name]
+			if t == nil || t.Retired || spec.Observe || spec.Guarded {
+				continue
+			}
+			if !yield(spec.Name, t) {
+				return
+			}
+		}
+	}
+}
+
+// IsShownByAllTargets reports whether a leader from a backup has targets, and each was seen to show it after the restore.
+// Nothing then speaks of a successor, so the leader may keep its traffic. Without a target, nothing would.
+func (g *Group) IsShownByAllTargets(c *Component) (is bool) {
+	if !c.IsFromBackup() || !c.AwaitsNews() || c.Leader() == nil || !g.isLed(c) {
+		return false
+	}
+	for _, t := range g.writtenTargets(c) {
+		if is = t.isSeenToShow(c.Intent); !is {
+			break
+		}
+	}
+	return is
+}
+
+func (t *Target) isSeenToShow(i *Intent) bool { return t.Revision != 0 && i.Shown(t.Entry) }
 
 // isOnlyInBackup reports whether the first election after a restore still waits for a candidate
 // to join again (rule Eligibility). It may have died in the lost time. If not, it has lost

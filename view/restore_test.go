@@ -1,11 +1,13 @@
 package view_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/sim/script"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 	"github.com/leadership-journal/journald/view"
@@ -38,25 +40,159 @@ func TestTheFirstElectionAfterARestoreWaitsForAJoin(t *testing.T) {
 	}
 }
 
-// restored continues a script after a restore, up to the end of the lost time.
-func restored(t *testing.T, backup, news string) scripted {
-	s := playScript(t, backup)
-	s.note(&journal.Watch{Target: view.RestoreObserver, Gap: true, Since: s.Now, Reason: view.RestoreReason})
-	clear(s.Live.Stale)
-	s.Live.LastHeartbeat = neverHeard
+const (
+	isRestored = "wait 1h; " + lostTime + "listen; "
 
-	// A script's sequences are too low for news to end the lost time, so a note stands in for the target.
-	require.NoError(t, s.Play("wait 1h; "+news+"; watch gap=true since=@-1h until=@0s reason=news; wait 1s"))
-	require.False(t, s.web().IsFromBackup())
-	return s
+	// hasTwoTargets is a backup in which both show a.
+	hasTwoTargets = `policy targets=[{"name":"cm","kind":"zk"},{"name":"zk","kind":"zk"},{"name":"latch","kind":"zk","observe":true},` +
+		`{"name":"flink","kind":"zk","guarded":true}]; join a; join b; grant a S1; confirm attempt=1; push cm ok; push zk ok; `
+
+	showsA      = " revision=$sequence sequence=$intent entry.session=S1 entry.address=http://a; "
+	showsB      = " revision=$sequence sequence=900 entry.session=S2 entry.address=http://b; "
+	showsNobody = " revision=$sequence entry=null; "
+	bothShowA   = "watch target=cm" + showsA + "watch target=zk" + showsA
+	oneLags     = "watch target=cm" + showsB + "watch target=zk" + showsA
+	isKnown     = "watch gap=true since=@-10s until=@0s reason=known; "
+	isForgotten = "withdraw ends=true by=operator/alice actor=alice; "
+)
+
+// written returns what journald writes to the targets.
+func (s scripted) written() string {
+	switch c := s.web(); {
+	case c.IsWithheld(), s.group().MayHaveLostConfirm(c):
+		return "nothing"
+	case c.Intent.Sequence < journal.MinRestored:
+		return "an intent with the fence of the backup"
+	case c.Leader() == nil:
+		return "nobody"
+	default:
+		return c.Leader().Candidate
+	}
 }
 
-func (s scripted) note(d *journal.Watch) {
-	r := &journal.Record{Sequence: s.View.Sequence() + 1, Time: s.Now, Event: journal.Event{
-		Source: "projector/p", Group: "g", Component: "web", Time: s.Now, Data: d,
-	}}
-	s.Records = append(s.Records, r)
-	s.View.Apply(r)
+// rule BackupLeader
+func TestOnlyNewsOfItsTermPublishesALeaderFromABackup(t *testing.T) {
+	const clears = "policy onRevoke=clear; "
+	for name, c := range map[string]struct {
+		backup, after, written string
+		state                  view.Availability
+	}{
+		"no news":                  {"", "", "nothing", view.NotKnown},
+		"all targets show it":      {"", bothShowA, "nothing", view.NotKnown},
+		"a target lags":            {"", oneLags, "nothing", view.NotKnown},
+		"what standbys send too":   {"", "join a; health a pass; alive a", "nothing", view.NotKnown},
+		"readiness":                {"", "ready true", "nothing", view.NotKnown},
+		"the old grant again":      {"", "again 5", "nothing", view.NotKnown},
+		"the old confirm again":    {"", "again 6", "nothing", view.NotKnown},
+		"its session from another": {"", "grant b S1", "nothing", view.NotKnown},
+		"its end":                  {"", "revoke; withdraw session=S1", "nothing", view.NotKnown},
+		"the end of its election":  {"", "revoke; withdraw session=S1 ends=true", "nothing", view.NotWanted},
+
+		"a new grant":   {"", "grant a S1", "a", view.Led},
+		"a new confirm": {"", "confirm attempt=1", "a", view.Led},
+		"a successor":   {"", "grant b S2; confirm", "b", view.Led},
+		"forget":        {"", isForgotten, "nobody", view.NotWanted},
+
+		"a winner":                    {"", "grant c S3", "nothing", view.Down},
+		"a winner that fails":         {"", "grant c S3; revoke failed", "nothing", view.Down},
+		"a second winner":             {"", "grant c S3; wait 1s; grant b S4", "nothing", view.Down},
+		"a winner after a removal":    {clears, "revoke; grant b S2", "nothing", view.Down},
+		"a winner in the backup":      {"grant b S2; ", "grant b S2", "nothing", view.Down},
+		"its confirm":                 {"grant b S2; ", "confirm", "b", view.Led},
+		"forget after a winner":       {"", "grant c S3; " + isForgotten, "nobody", view.NotWanted},
+		"a withdrawal by its holder":  {"", "withdraw; grant a S1", "nobody", view.Led},
+		"a service that has finished": {"revoke finished; ", "wait 1h; decide", "nothing", view.NotKnown},
+
+		"seen in a lock":             {"", "watch entry.session=S1 entry.address=x", "a", view.Led},
+		"seen in an observed target": {"", "watch target=latch" + showsA, "a", view.Led},
+		"seen in a guarded target":   {"", "watch target=flink holder=a" + showsA, "a", view.Led},
+		"left in a guarded target":   {"", "watch target=flink" + showsA, "nothing", view.NotKnown},
+		"repeated by an observer":    {"", "grant a S1" + byObserver, "a", view.Led},
+		"an observer knows somebody": {"", "watch gap=true since=@0s reason=doubt; " + isKnown, "nothing", view.NotKnown},
+		"an observer sees nobody":    {"", "revoke" + byObserver + "; " + isKnown, "nothing", view.Down},
+		"a doubt in the backup":      {"watch gap=true since=@0s reason=doubt; ", "grant a S1", "a", view.Led},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := playScript(t, hasTwoTargets+c.backup+isRestored+c.after)
+			require.Equal(t, c.written, s.written())
+			state, _ := s.group().Availability(s.web())
+			require.Equal(t, c.state, state)
+		})
+	}
+}
+
+func TestFinishedUpgradeWritesNothingThatARestoreHasWithheld(t *testing.T) {
+	for name, c := range map[string]struct{ before, after, written string }{
+		"no news":             {"", oneLags, "nothing"},
+		"a winner that fails": {"grant c S3", "revoke failed", "nothing"},
+		"news before":         {"grant a S1", "", "a"},
+		"news afterwards":     {"", "grant a S1", "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := scripted{script.New(epoch, func(*journal.Record, view.Result) {})}
+			require.NoError(t, s.Play("takeover 11; "+hasTwoTargets+isRestored+c.before+"; takeover 12; "+c.after))
+			require.Equal(t, c.written, s.written())
+		})
+	}
+}
+
+// alert returns the reason of an open alert after the decisions that are due, or "".
+func (s scripted) alert(t *testing.T, name string) string {
+	require.NoError(t, s.Play("decide"))
+	if i := slices.IndexFunc(s.web().Alerts, func(a view.Alert) bool { return a.Name == name }); i >= 0 {
+		return s.web().Alerts[i].Reason
+	}
+	return ""
+}
+
+// rule BackupLeader
+func TestTargetThatDoesNotShowTheLeaderFromABackupPages(t *testing.T) {
+	const finished = "revoke finished; leave a; leave b; "
+	for name, c := range map[string]struct {
+		backup, after, page string
+		keepsTraffic        bool
+	}{
+		"all show it":               {"", bothShowA, "", true},
+		"one shows another":         {"", oneLags, "cm shows http://b", false},
+		"one shows nobody":          {"", bothShowA + "watch target=zk" + showsNobody, "zk shows nobody", false},
+		"one is not read":           {"", "watch target=cm" + showsA, "the content of zk is not known", false},
+		"it has finished":           {finished, bothShowA + "watch target=zk" + showsNobody, "", false},
+		"it has begun again":        {finished, oneLags, "cm shows http://b", false},
+		"it has no targets":         {"policy targets=[]; ", "", "", false},
+		"its target is added later": {"policy targets=[]; ", `policy targets=[{"name":"new","kind":"zk"}]; `, "the content of new", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := playScript(t, hasTwoTargets+c.backup+isRestored+c.after+"wait 89s")
+			require.Equal(t, c.keepsTraffic, s.group().IsShownByAllTargets(s.web()))
+			require.Empty(t, s.alert(t, "LeaderUnknown"))
+			require.NoError(t, s.Play("wait 2s"))
+			page := s.alert(t, "LeaderUnknown")
+			require.Empty(t, s.alert(t, "TargetFailing"))
+			if c.page == "" {
+				require.Empty(t, page)
+				require.Equal(t, c.backup == finished, s.alert(t, "NotObserved") == "")
+				return
+			}
+			require.Regexp(t, c.page+".*must repeat its grant and confirm", page)
+
+			require.NoError(t, s.Play("join b; grant b S2 follows=*; confirm; wait 10m"))
+			require.Empty(t, s.alert(t, "LeaderUnknown"))
+		})
+	}
+}
+
+// restored continues a script after a restore, up to the end of the lost time.
+func restored(t *testing.T, backup, news string) scripted {
+	s := playScript(t, backup+"; wait 1h; "+lostTime)
+	clear(s.Live.Stale)
+	s.Live.LastHeartbeat = neverHeard
+	require.NoError(t, s.Play(news))
+	if s.web().Term != nil {
+		require.NoError(t, s.Play("grant $holder $session"+byObserver))
+	}
+	require.NoError(t, s.Play(isKnown+"wait 1s"))
+	require.False(t, s.web().IsFromBackup())
+	return s
 }
 
 const aFallsSilent = "silent a; wait 2m; decide; "

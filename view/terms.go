@@ -360,7 +360,9 @@ func (c *Component) nextIntent(sequence uint64, info *journal.LeaderInfo) *Inten
 // writing. If info is nil, they must show no leader.
 func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 	c := f.component
+	isWithheld := info == nil && f.withholdsRemoval()
 	c.Intent = c.nextIntent(f.record.Sequence, info)
+	c.Intent.FromBackup = isWithheld
 	c.Shown = f.record.Sequence
 
 	for i := range f.group.Targets {

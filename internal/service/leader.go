@@ -21,10 +21,18 @@ func CurrentLeader(g *view.Group, c *view.Component, s *tracker.State) *api.Lead
 		leader.Epoch, leader.Candidate, leader.Session = t.Epoch, t.Candidate, t.Session
 		leader.Released = t.Released || g.HolderLeft(t) != 0
 	}
-	if leader.State == LeaderUnknown && !c.FromObserver() && !c.IsFromBackup() {
-		leader.LastHeard = s.Since // the holder has reported its term, and with this it keeps its traffic
+	if leader.State == LeaderUnknown && keepsTraffic(g, c) {
+		leader.LastHeard = s.Since
 	}
 	return leader
+}
+
+// keepsTraffic reports whether clients should go on using a leader that is not known.
+func keepsTraffic(g *view.Group, c *view.Component) bool {
+	if c.IsFromBackup() {
+		return g.IsShownByAllTargets(c)
+	}
+	return !c.FromObserver() // the holder has reported its term, and only its agent may have died
 }
 
 // TakesNoOrders reports whether journald only reads an election: no candidate

@@ -91,7 +91,7 @@ func (l *Log) Take() Records {
 func (l *Log) BeginAfter(sequence uint64) { l.taken = sequence }
 
 // from returns the records from a sequence on.
-func (l *Log) from(sequence uint64) Records { return l.Records[sequence-1-l.taken:] }
+func (l *Log) from(sequence uint64) Records { return l.Records[max(sequence-1, l.taken)-l.taken:] }
 
 // Append adds events. Unlike a real log it keeps those before an invalid one.
 func (l *Log) Append(ctx context.Context, events ...journal.Event) (acks []journal.Ack, err error) {

@@ -253,7 +253,7 @@ func (b *answerBuilder) addPublishedLeader() {
 	intent := b.component.Intent
 	switch {
 	case b.isObserved() && len(b.group.Targets) == 0: // its clients don't ask journald
-	case b.component.IsFromBackup():
+	case b.component.IsWithheld():
 		b.addPoint("shown", nil, "journald publishes no address until there is news of this election.")
 	case intent == nil:
 		b.addPoint("shown", nil, "Clients get no address, since no leader has confirmed one.")

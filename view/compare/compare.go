@@ -60,7 +60,7 @@ func Target(newest uint64, g *view.Group, c *view.Component, spec *journal.Targe
 	if !g.KeepsInSync(spec) {
 		return Finding{State: Observed}
 	}
-	if c.IsFromBackup() {
+	if c.IsWithheld() {
 		return Finding{State: Observed, Reason: NotKnown}
 	}
 
@@ -84,7 +84,7 @@ func Target(newest uint64, g *view.Group, c *view.Component, spec *journal.Targe
 // BuiltIn compares the key of a component in the built-in key-value bucket. The
 // key has a sequence even if there is no leader.
 func BuiltIn(newest uint64, c *view.Component, shown Shown) Finding {
-	if c.IsFromBackup() {
+	if c.IsWithheld() {
 		return Finding{State: Observed, Reason: NotKnown}
 	}
 	f := Finding{Leader: c.Leader(), Sequence: c.Shown, Reason: entryReason(c.Intent, nil, shown)}

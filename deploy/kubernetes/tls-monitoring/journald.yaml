@@ -54,7 +54,7 @@ spec:
             description: >-
               journald can't read the lock store that it observes, such as etcd, or can't tell from the lock whether the leader is running.
               When a store is down, its leaders usually stop too. `journald check {{ $labels.group }}` names the elections, and `journald
-              status` has the observer's error.
+              status` has the observer's error. After a restore, the leader must instead repeat its grant and confirm.
         - alert: LockAbandoned
           expr: 'max without (name) (journald:alerts_open{name="LockAbandoned"})'
           labels: {severity: warning}

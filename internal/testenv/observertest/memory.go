@@ -21,6 +21,14 @@ func InMemory(tb testing.TB, imported ...journal.Record) *Journal {
 	return newJournal(tb, log, observer.NewPositionsInBucket(&memoryBucket{}))
 }
 
+// WithHighSequences is [InMemory] for a test of a restore, whose rules apply only to such sequences.
+func WithHighSequences(tb testing.TB) *Journal {
+	tb.Helper()
+	log := &sim.Log{Now: func() time.Time { return time.Now().UTC() }}
+	log.BeginAfter(journal.MinRestored)
+	return newJournal(tb, log, observer.NewPositionsInBucket(&memoryBucket{}))
+}
+
 // memoryBucket implements Get and Put, which is all that observer.Positions
 // uses. The embedded interface is nil, so any other method panics.
 type memoryBucket struct {

@@ -64,6 +64,7 @@ func TestRestoreBesideTheObserver(t *testing.T) {
 	for _, at := range []string{lost, unobserved} {
 		require.Contains(t, s.run("get", "leaders", namespace+"/leases/moving", "--at", at), "unknown")
 	}
+	s.awaitOutput("2 compared, no difference", "diff", namespace) // both are published again
 
 	s.cut()
 	s.restart()

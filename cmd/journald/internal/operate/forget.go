@@ -159,6 +159,9 @@ func isForgotten(ctx context.Context, r *cli.Remote, row *api.ComponentRow) (boo
 	if !ending.HasObjects(c.TargetSpecs, &c.Component) {
 		return true, nil
 	}
+	if c.IsWithheld() { // an order in a backup is not carried out
+		return false, nil
+	}
 	var last api.Record
 	err := r.Get(ctx, fmt.Sprint("/v1/events/", c.Intent.Sequence), &last)
 	return isForget(last.Event), err

@@ -1,0 +1,75 @@
+package view
+
+import (
+	"cmp"
+
+	"github.com/leadership-journal/journald/internal/lib/feature"
+)
+
+// A leader from a backup is not known, but that pages only if its clients may be misled (rule BackupLeader).
+
+// dissentingTarget returns a target that needs a write which journald must withhold, or nil.
+func (g *Group) dissentingTarget(c *Component) (string, *Target) {
+	if !c.IsFromBackup() || !c.hasBackupIntent() {
+		return "", nil
+	}
+	demand := g.recordedDemand(c)
+	for name, t := range g.writtenTargets(c) {
+		if demand == wanted && !t.isSeenToShow(c.Intent) {
+			return name, t
+		}
+		// A service that had finished has begun again. For a job that is no news, and its run may be over.
+		if demand == idle && !c.IsJob() && t.Entry != nil && !c.Intent.Shown(t.Entry) {
+			return name, t
+		}
+	}
+	return "", nil
+}
+
+func (g *Group) hasDissentingTarget(c *Component) bool {
+	_, t := g.dissentingTarget(c)
+	return t != nil
+}
+
+// hasDissentLasted gives the leader the whole delay to report, however long the lost time was.
+func (d *decider) hasDissentLasted() bool {
+	_, t := d.group.dissentingTarget(d.component)
+	if t == nil {
+		return false
+	}
+	since := maxTime(d.component.OpenInterruption().Since, cmp.Or(t.OutSince, t.UnknownSince.timeOrZero()))
+	return d.hasListened(since, d.delay, d.delay) && d.isPageDue(since)
+}
+
+// describeDissent continues the reason of an unknown time, or returns "".
+func (d *decider) describeDissent() string {
+	switch name, t := d.group.dissentingTarget(d.component); {
+	case t == nil:
+		return ""
+	case t.Revision == 0:
+		return ", and the content of " + name + " is not known"
+	case t.Entry == nil:
+		return ", and " + name + " shows nobody"
+	default:
+		return ", and " + name + " shows " + truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate))
+	}
+}
+
+// stepsForUnknownLeader is nextSteps with the remedy for a leader from a backup.
+func (d *decider) stepsForUnknownLeader() string {
+	if c := d.component; c.IsFromBackup() && !c.FromObserver() {
+		return "the leader must repeat its grant and confirm; " + d.nextSteps()
+	}
+	return d.nextSteps()
+}
+
+// isLostTimeHarmless reports whether a component from a backup needs no warning of its own.
+func (g *Group) isLostTimeHarmless(c *Component) bool {
+	switch {
+	case !c.IsFromBackup() || !g.has(feature.BackupLeaders):
+		return false
+	case c.FromObserver() && len(g.Unobserved) > 0: // the group has an alert for all that its observer can't see
+		return true
+	}
+	return !g.isLed(c) && g.recordedDemand(c) != wanted // nobody may report until its next run
+}
