@@ -181,7 +181,7 @@ func (d *decider) updateTargetFailingAlert() {
 // place for a minute, as far as its content is known (rule TargetFailing).
 func (d *decider) keepsFormerLeader(t *Target) bool {
 	c := d.component
-	if !d.group.has(feature.OwnedTargets) || c.Intent == nil || c.IsFromBackup() {
+	if !d.group.has(feature.OwnedTargets) || c.Intent == nil || c.IsWithheld() {
 		return false
 	}
 	if t.Entry != nil && !t.Foreign && !c.Intent.Shown(t.Entry) {
