@@ -74,6 +74,8 @@ func (j *judge) lack(l *lock) (what string, since time.Time, limit time.Duration
 		}
 	case l.shown != t:
 		return fmt.Sprintf("the target has not shown %s for %s", t, l.component), t.since, j.timeToShow(t)
+	case j.isLagging(t):
+		return fmt.Sprintf("the second target has not shown %s for %s", t, l.component), t.since, showWithin
 	default:
 		what, limit = j.lackOfHolder(t)
 		return what, t.since, limit

@@ -57,6 +57,10 @@ func TestSearchCanFail(t *testing.T) {
 			" || d.awaitsPredecessor()", "", "managed/leases", "at once",
 		},
 		{
+			"a target that lags vouches for the leader of a backup", "internal/lib/feature/feature.go",
+			"BackupLeaders Feature = 12", "BackupLeaders Feature = 99", "report/laggard", "a former leader is back",
+		},
+		{
 			"an agent lets an unhealthy program back in", "agent/roleorders.go",
 			"(isFit || answer.Needed)", "(isFit || !answer.StandBack)", "role/habits", "is let in again",
 		},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/leadership-journal/journald/internal/sim"
 	"github.com/leadership-journal/journald/policy"
+	"github.com/leadership-journal/journald/projector"
 )
 
 const group = "shop"
@@ -46,6 +47,7 @@ type world struct {
 	storage    *storage
 	heartbeats *sim.Heartbeats
 	target     sim.Target
+	laggard    sim.Target
 	backups    []sim.State // of the target, after each change of its entries
 	losesWrite bool        // the next one to the target
 	hosts      []*host
@@ -62,7 +64,7 @@ func newWorld(ctx context.Context, s *setting) *world {
 	w.policy.Health.Period, w.policy.Health.StaleAfter = policy.Duration(reportEvery), policy.Duration(s.staleAfter)
 	w.policy.Health.HoldDown, w.policy.ConfirmWithin = policy.Duration(s.holdDown), policy.Duration(s.leaderlessAfter)
 	w.policy.LeaderlessAfter, w.policy.Lease.Duration = policy.Duration(s.leaderlessAfter), policy.Duration(s.lease)
-	w.target.Base = firstTargetRevision
+	w.target.Base, w.laggard.Watched = firstTargetRevision, func(func(projector.Observation) error) {}
 	w.policy.Health.MaxYields = cmp.Or(s.maxYields, w.policy.Health.MaxYields)
 	w.policy.Health.Window = cmp.Or(policy.Duration(s.yieldWindow), w.policy.Health.Window)
 	if s.clearsOnRevoke {
