@@ -95,15 +95,15 @@ func (s *session) listChildren(ctx context.Context, path string) (*childList, er
 }
 
 // listAndWatchChildren reads the names of a node's children, and watches for
-// changes or the creation of the node.
-func (s *session) listAndWatchChildren(ctx context.Context, path string) (*childList, error) {
+// changes, and if asked for the creation of the node.
+func (s *session) listAndWatchChildren(ctx context.Context, path string, awaitsCreation bool) (*childList, error) {
 	l, err := runRequest(ctx, s, func(conn *gozk.Conn) (*childList, error) {
 		for {
 			names, stat, _, err := conn.ChildrenW(path)
 			if err == nil {
 				return newChildList(names, stat), nil
 			}
-			if !errors.Is(err, gozk.ErrNoNode) {
+			if !errors.Is(err, gozk.ErrNoNode) || !awaitsCreation {
 				return nil, err
 			}
 

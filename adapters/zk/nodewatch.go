@@ -101,7 +101,7 @@ func (w *nodeWatch) read(ctx context.Context, s *session) (err error) {
 	w.absenceRevision = 0
 
 	if w.watchesChildren {
-		w.childList, err = s.listAndWatchChildren(ctx, w.path)
+		w.childList, err = s.listAndWatchChildren(ctx, w.path, !w.isListed)
 	} else {
 		w.node, err = s.getAndWatchNode(ctx, w.path, !w.isListed)
 	}

@@ -15,14 +15,15 @@ import (
 
 // WatchTree reports all nodes below root, and then their changes. Changes of a
 // node in quick succession may be merged. Nodes that the client may not read
-// are reported as such, and tried again.
+// are reported as such, and tried again. A node for whose relative path isExcluded
+// returns true is neither read nor watched, and nor are those below it.
 //
 // So that the caller can tell a quiet tree from a dead connection, report is
 // also called once in each interval, after a round trip to the server.
 //
 // WatchTree returns when ctx ends, the connection is lost or report fails.
 func (c *Client) WatchTree(
-	ctx context.Context, root string, interval time.Duration, report func(*znode.Change) error,
+	ctx context.Context, root string, interval time.Duration, isExcluded func(name string) bool, report func(*znode.Change) error,
 ) error {
 	s, err := c.waitForSyncedSession(ctx)
 	if err != nil {
@@ -39,6 +40,8 @@ func (c *Client) WatchTree(
 		root:    path.Join("/", c.chroot, root),
 		fired:   make(chan struct{}, 1),
 		nodes:   map[string]*treeNode{},
+
+		isExcluded: isExcluded,
 	}
 	defer w.close()
 	w.addNode(w.root)
@@ -75,6 +78,8 @@ type treeWatch struct {
 	root    string
 	fired   chan struct{}        // signaled when any of the watches fires
 	nodes   map[string]*treeNode // by path
+
+	isExcluded func(name string) bool
 }
 
 type treeNode struct {
@@ -93,10 +98,13 @@ func (w *treeWatch) syncWithLeader(ctx context.Context, interval time.Duration) 
 	return w.session.syncWithLeader(ctx)
 }
 
+// addNode awaits the creation of the root alone. The server keeps the watch of a missing
+// node until the session ends, and most names of deleted nodes never return.
 func (w *treeWatch) addNode(name string) {
+	isListed := name != w.root
 	n := &treeNode{
-		data:     &nodeWatch{path: name, fired: w.fired},
-		children: &nodeWatch{path: name, watchesChildren: true, fired: w.fired},
+		data:     &nodeWatch{path: name, isListed: isListed, fired: w.fired},
+		children: &nodeWatch{path: name, isListed: isListed, watchesChildren: true, fired: w.fired},
 	}
 	w.client.addWatch(n.data)
 	w.client.addWatch(n.children)
@@ -172,13 +180,16 @@ func (w *treeWatch) readNode(ctx context.Context, n *treeNode) (wasStale bool, e
 		}
 		return !wasRefused, nil
 	}
+	if n.data.node != nil && n.children != nil && n.children.childList == nil {
+		w.client.disarmWatch(n.children) // the node was missing for a moment, so the server has no watch
+	}
 	return wasStale, nil
 }
 
 // collectNodeChange stores the state of a znode in the map changed, and watches
 // its children.
 func (w *treeWatch) collectNodeChange(name string, n *treeNode, changed map[string]*znode.Node) {
-	relativePath := strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
+	relativePath := w.relativePath(name)
 	if !n.refusedAt.IsZero() {
 		changed[relativePath] = &znode.Node{IsUnreadable: true}
 		return
@@ -206,10 +217,14 @@ func (w *treeWatch) collectNodeChange(name string, n *treeNode, changed map[stri
 		next.ChildChanges = n.children.childList.changeCount
 		for _, child := range n.children.childList.names {
 			child = path.Join(name, child)
-			if w.nodes[child] == nil && child != "/zookeeper" {
+			if w.nodes[child] == nil && child != "/zookeeper" && !w.isExcluded(w.relativePath(child)) {
 				w.addNode(child)
 			}
 		}
 	}
 	changed[relativePath] = next
+}
+
+func (w *treeWatch) relativePath(name string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(name, w.root), "/")
 }

@@ -16,6 +16,8 @@ func (o *observation) selection() Selection {
 			return election
 		},
 		IsListed: func(election string) bool { return o.recorder.IsListed(o.key(election)) },
+
+		IsExcluded: func(name string) bool { return o.elections.isExcluded(escape(name)) },
 	}
 	for _, key := range o.inherited {
 		if !o.isLeftOut(key) {

@@ -21,10 +21,10 @@ import (
 
 // newSource returns a source for a new path, which is its Scope.
 func (p participant) newSource() *keys.Source {
-	root, servers, logger := "/"+uuid.NewString(), server.Servers(p.T), slog.New(slog.DiscardHandler)
+	root, logger := "/"+uuid.NewString(), slog.New(slog.DiscardHandler)
 	p.create(root)
 	return zookeeper.NewSource(func(ctx context.Context) (zookeeper.Client, error) {
-		return zk.NewClient(ctx, zk.Options{Servers: servers, Logger: logger})
+		return zk.NewClient(ctx, zk.Options{Servers: p.servers, Logger: logger})
 	}, root, "", logger)
 }
 

@@ -29,14 +29,17 @@ const sessionTimeout = 30 * time.Second
 type participant struct {
 	*testing.T
 	*gozk.Conn
+	servers []string
 }
 
-func newParticipant(t *testing.T) participant {
+func newParticipant(t *testing.T) participant { return newParticipantOf(t, server.Servers(t)) }
+
+func newParticipantOf(t *testing.T, servers []string) participant {
 	t.Helper()
-	conn, _, err := gozk.Connect(server.Servers(t), sessionTimeout, gozk.WithLogInfo(false))
+	conn, _, err := gozk.Connect(servers, sessionTimeout, gozk.WithLogInfo(false))
 	require.NoError(t, err)
 	t.Cleanup(conn.Close)
-	return participant{t, conn}
+	return participant{t, conn, servers}
 }
 
 func (p participant) create(path string) {

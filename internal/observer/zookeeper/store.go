@@ -16,20 +16,24 @@ import (
 // Client is a connection to ZooKeeper, such as the client of package zk.
 type Client interface {
 	Close()
-	WatchTree(ctx context.Context, root string, interval time.Duration, report func(*znode.Change) error) error
+	WatchTree(ctx context.Context, root string, interval time.Duration, isExcluded func(string) bool, report func(*znode.Change) error) error
 }
 
-// Store reports the nodes below a path as keys. It implements [keys.Store].
+// Store reports the nodes below a path as keys. It implements [keys.Store] and [keys.SelectiveStore].
 type Store struct {
-	connect func(context.Context) (Client, error)
-	root    string
+	connect    func(context.Context) (Client, error)
+	root       string
+	isExcluded func(name string) bool
 }
 
 // NewStore returns the store of the nodes below a path. Each call of
 // [Store.Watch] has a client of its own.
 func NewStore(connect func(context.Context) (Client, error), root string) *Store {
-	return &Store{connect: connect, root: root}
+	return &Store{connect: connect, root: root, isExcluded: func(string) bool { return false }}
 }
+
+// Select implements [keys.SelectiveStore].
+func (s *Store) Select(selection keys.Selection) { s.isExcluded = selection.IsExcluded }
 
 // tree mirrors the observed nodes.
 //
@@ -61,7 +65,7 @@ func (s *Store) Watch(ctx context.Context, _ string, report func(*keys.Report) e
 	defer client.Close()
 
 	t := &tree{nodes: map[string]*znode.Node{}, persistent: map[string]bool{}}
-	return client.WatchTree(ctx, s.root, keys.ReportInterval/2, func(c *znode.Change) error {
+	return client.WatchTree(ctx, s.root, keys.ReportInterval/2, s.isExcluded, func(c *znode.Change) error {
 		return report(t.apply(c))
 	})
 }
