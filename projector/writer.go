@@ -90,6 +90,9 @@ type writer struct {
 	// sequence of the rejected leader info.
 	rejectedIntents map[string]uint64
 
+	lifts           bool      // see [Core.liftRefusals]
+	leaderlessSince time.Time // see [Core.keepsLatch]
+
 	// lastReelectionCause is the time of the change for which the writer last
 	// forced an election. It prevents a second election for the same change.
 	lastReelectionCause time.Time
