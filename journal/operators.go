@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"strings"
 	"time"
 
 	"github.com/leadership-journal/journald/policy"
@@ -77,6 +78,17 @@ type Unmute struct {
 // Unnamed stands for the journal of an object that names none.
 const Unnamed = "unnamed"
 
+// TargetPrefix tells the name of a target from the id of a journal in [Policy.Adopts].
+const TargetPrefix = "target:"
+
+// AdoptedTarget returns the name of the target whose refusals the record lifts, or "".
+func (d *Policy) AdoptedTarget() string {
+	if name, ok := strings.CutPrefix(d.Adopts, TargetPrefix); ok {
+		return name
+	}
+	return ""
+}
+
 // Policy replaces a group's settings, and optionally the targets in which its
 // leaders are published.
 type Policy struct {
@@ -92,7 +104,8 @@ type Policy struct {
 	Settles uint64 `json:"settles,omitzero"`
 
 	// Adopts is the id of a journal, or [Unnamed], whose objects are to be taken
-	// over. Such a record changes no settings, and must repeat the present ones.
+	// over, or [TargetPrefix] and the name of a target whose refusals are to be
+	// lifted. Such a record changes no settings, and must repeat the present ones.
 	Adopts string `json:"adopts,omitzero"`
 
 	Order

@@ -27,11 +27,15 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 	}
 
 	doc = &Document{
-		Group:     g.Name,
-		Component: w.object.Component,
-		Owner:     c.view.Owner(),
-		Projector: c.takeoverSequence,
-		Entries:   map[string]Entry{},
+		Group:      g.Name,
+		Target:     spec.Name,
+		Component:  w.object.Component,
+		Owner:      c.view.Owner(),
+		Lifts:      w.lifts,
+		Managed:    isElecting(g, w.object),
+		KeepsLatch: c.keepsLatch(g, w, now),
+		Projector:  c.takeoverSequence,
+		Entries:    map[string]Entry{},
 	}
 	if w.object.Component == "" {
 		doc.Sequence = g.Fences[spec.Name]
@@ -62,11 +66,15 @@ func (c *Core) buildDocument(w *writer, now time.Time) (doc *Document, due []str
 		}
 	}
 
-	if len(doc.Entries) == 0 {
-		return nil, nil, time.Time{}
+	switch {
+	case len(doc.Entries) > 0:
+		slices.Sort(due)
+		return doc, due, dueAt
+	case w.needsLook(g):
+		doc.retires = false
+		return doc, nil, dueAt
 	}
-	slices.Sort(due)
-	return doc, due, dueAt
+	return nil, nil, time.Time{}
 }
 
 // buildReelectionDocument returns a document that makes an external system
@@ -176,6 +184,8 @@ func (d *Document) addEntry(c *view.Component, t *view.Target) {
 			Phase:    c.Phase(),
 			Leader:   c.Intent.Leader,
 			Settled:  c.Intent.Leader == nil && alreadyPushed,
+
+			WasWritten: wasWritten(t),
 		}
 	}
 

@@ -103,6 +103,9 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 		election.Reason = observer.ReasonTaken
 	}
 	election.IsUnpublished = o.Holder != ""
+	if o.LatchNode != "" && len(o.Participants) > 0 {
+		election.End = journal.EndUnmeasured // a leader is wanted, even if the journal has never seen one
+	}
 
 	err := t.recordElection(ctx, &election)
 	if errors.Is(err, journal.ErrInvalid) {

@@ -58,6 +58,9 @@ func (p *Projector) ReadTarget(
 	default:
 		readObject(ctx, t, readings)
 	}
+	for i := range readings {
+		readings[i].Observation = p.withoutFalseLeader(readings[i].Observation)
+	}
 	return readings
 }
 

@@ -14,7 +14,8 @@ import (
 // or a znode. The projector derives it from the journal, and a [Target] makes
 // the object match it.
 type Document struct {
-	Group string
+	Group  string
+	Target string // its name in the policy
 
 	// Component is set only if the target has a separate object for each
 	// component.
@@ -32,11 +33,22 @@ type Document struct {
 	// take the object over. See [Document.Admit].
 	Adopts string
 
+	// Lifts is set if an operator has adopted the target. The push may then write to a path that another
+	// election has left, and overwrite another program's text. See [Document.CheckText].
+	Lifts bool
+
+	// Managed is set if journald elects, and has made its first grant. Another election's participant then leaves no lasting refusal.
+	Managed bool
+
+	// KeepsLatch is set if such a participant must not win, because journald's leader works or is about to.
+	KeepsLatch bool
+
 	// Projector is the epoch of the instance that writes.
 	Projector uint64
 
 	// Entries holds the desired entries, by component. Any other content of the
-	// object belongs to other clients and must be preserved.
+	// object belongs to other clients and must be preserved. It is empty if
+	// the target only has to look at participants, or to lift a refusal.
 	Entries map[string]Entry
 
 	// Fresh makes the target compare with the object in the backend, not in
@@ -86,6 +98,9 @@ type Entry struct {
 	// Settled is set if an earlier push has already removed the entry. If
 	// the object shows one now, somebody else has written it, and it stays.
 	Settled bool
+
+	// WasWritten is set if the journal shows an earlier write of this entry.
+	WasWritten bool
 }
 
 // WithoutSettled returns a copy of d without the entries that an earlier push
@@ -156,8 +171,13 @@ type Observation struct {
 	// only [Reelection] is reported.
 	Holder string
 
-	// Participants lists the candidates of a ZooKeeper latch.
+	// Participants lists the candidates of another election in ZooKeeper. If
+	// journald writes the target, each such observation causes a push.
 	Participants []string
+
+	// LatchNode is the path of a znode that journald has put into an observed latch.
+	// Entry is then the content of that znode, and Owner its journal, if that is known.
+	LatchNode string
 
 	// Gap is set if earlier events may have been missed.
 	Gap bool
@@ -235,7 +255,10 @@ func (o *Observation) toEventData(target string) *journal.Watch {
 //     its watch reports a change of the owner.
 //   - The rest of the object stays unchanged, byte for byte: other keys,
 //     labels, annotations, owner references.
-//   - After an error nothing was written, unless the error wraps
+//   - A push overwrites no other program's text, see [Document.CheckText], and
+//     never keeps another election from having a leader, except as
+//     [Document.KeepsLatch] asks.
+//   - After an error no leader was written, unless the error wraps
 //     [ErrUnknownOutcome]. [ErrPermanent] means that another attempt can't
 //     succeed. A [RetryAfter] states how long the backend wants no requests.
 //

@@ -27,7 +27,7 @@ func suggest(command string, names ...string) string {
 
 // nextSteps is for a page whose cause lies outside journald.
 func (d *decider) nextSteps() string {
-	if text := d.describeLowerRole(); text != "" {
+	if text := cmp.Or(d.describeBlockedLatch(), d.describeLowerRole()); text != "" {
 		return text
 	}
 	text := fmt.Sprintf("see %s, or run %s if it is retired",
@@ -36,6 +36,17 @@ func (d *decider) nextSteps() string {
 		text += ", or add it to the observer's exclude if it is no election"
 	}
 	return text
+}
+
+// describeBlockedLatch names the znode of journald that holds the lock of an observed latch, or returns "".
+func (d *decider) describeBlockedLatch() string {
+	for _, spec := range d.group.Targets {
+		if t := d.component.Targets[spec.Name]; spec.Observe && spec.Layout == "latch" && t != nil && t.Holder != "" {
+			return "no participant can win the latch until you delete journald's znode " + truncate(t.Holder) +
+				" (then restart the first one, if it still waits)"
+		}
+	}
+	return ""
 }
 
 // orderInTheWay names a pause or an exclusion that prevents a failover, or returns "".

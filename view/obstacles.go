@@ -112,6 +112,12 @@ func (g *Group) Obstacles(c *Component, k *Candidate, now time.Time, live Livene
 	return obstacles
 }
 
+// HasLivingCandidate reports whether a component has a candidate that lives, and that no order bars.
+func (g *Group) HasLivingCandidate(c *Component, now time.Time, live Liveness) bool {
+	d := decider{group: g, component: c, now: now, liveness: live}
+	return slices.ContainsFunc(c.candidates, func(k *Candidate) bool { return !k.Excluded && d.isAlive(k) })
+}
+
 // failedCheckText describes the failed check with the most failures in a row.
 // It is empty if none has failed.
 func (k *Candidate) failedCheckText() string {

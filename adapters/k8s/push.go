@@ -1,6 +1,7 @@
 package k8s
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,7 +102,7 @@ func (p *plan) compare() error {
 
 	for _, component := range slices.Sorted(maps.Keys(p.doc.Entries)) {
 		e := p.doc.Entries[component]
-		if err := p.object.layout.check(component, &e); err != nil {
+		if err := cmp.Or(p.object.layout.check(component, &e), p.checkText(component)); err != nil {
 			p.reject(component, err)
 		} else if !p.isShown(component, &e) {
 			p.changed = append(p.changed, component)
@@ -156,6 +157,21 @@ func (p *plan) checkWritable() error {
 	if subject != "" && subject != o.subject {
 		return fmt.Errorf("%w: it shows %s already, and can't show %s too",
 			projector.ErrPermanent, subject, o.subject)
+	}
+	return nil
+}
+
+// checkText returns an error if a component's key may hold another program's data. The fence
+// of a common object says nothing about a single key, since any component may have set it.
+func (p *plan) checkText(component string) error {
+	l, isConfigMap := p.object.layout.(configMap)
+	isFenced := p.object.component != allComponents && p.base.fence() != 0
+	if !isConfigMap || p.base.whole == nil || isFenced {
+		return nil
+	}
+	text, _ := dataOf(p.base.whole)[l.key(component)].(string)
+	if err := p.doc.CheckText(component, text); err != nil && l.decode(text) == nil {
+		return fmt.Errorf("%s, key %s: %w", &p.object.resource, l.key(component), err)
 	}
 	return nil
 }

@@ -11,7 +11,8 @@
 // response to a write is lost its outcome counts as unknown, not as failed.
 //
 // It never writes a znode of a live election: neither the nodes of real latches
-// nor those that a live Flink publishes.
+// nor those that a live Flink publishes. It marks a path where it has met such an
+// election, and stays away from it; see foreign.go.
 //
 // The layouts are described in docs/reference/targets.md.
 package zk

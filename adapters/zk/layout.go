@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -45,6 +47,9 @@ type layout interface {
 	// decode returns the leader that readers see in a node, or nil. The
 	// parameter f is the fence that was written together with the node.
 	decode(n *node, f *fence) *journal.LeaderInfo
+
+	// recognizes reports whether a node has a leader, or other data that encode returns.
+	recognizes(n *node) bool
 }
 
 func newLayout(name string) layout {
@@ -85,6 +90,8 @@ func (flinkLayout) decode(n *node, _ *fence) *journal.LeaderInfo {
 	return &journal.LeaderInfo{Session: session.String(), Address: address}
 }
 
+func (l flinkLayout) recognizes(n *node) bool { return len(n.data) == 0 || l.decode(n, nil) != nil }
+
 // latchLayout stores the address as the id of a latch's participant. If there
 // is no leader, there is no node, because Curator's readers fail if a node is
 // empty.
@@ -121,6 +128,8 @@ func (latchLayout) decode(n *node, f *fence) *journal.LeaderInfo {
 	return leader
 }
 
+func (latchLayout) recognizes(*node) bool { return true } // no other program uses the name of journald's node
+
 // jsonLayout stores the leader info and the sequence as JSON. If there is no
 // leader, the JSON has only the sequence.
 type jsonLayout struct{}
@@ -148,6 +157,14 @@ func (jsonLayout) encode(sequence uint64, e *projector.Entry) (nodeContent, erro
 
 func (jsonLayout) decode(n *node, _ *fence) *journal.LeaderInfo {
 	return leaderjson.Decode(n.data)
+}
+
+func (l jsonLayout) recognizes(n *node) bool {
+	var members map[string]uint64
+	if json.Unmarshal(n.data, &members) == nil && slices.Equal(slices.Collect(maps.Keys(members)), []string{"sequence"}) {
+		return true
+	}
+	return l.decode(n, nil) != nil
 }
 
 // matchesNode reports whether n, which is nil for a missing node, needs no

@@ -195,7 +195,7 @@ func (w *objectWatch) read(ctx context.Context, s *session) (*objectVersion, err
 	// The server keeps the watch of a missing node until the session ends, so the
 	// place of a fence without an owner is watched only if it may be in use.
 	v := w.cachedVersion()
-	if w.claim != nil && w.fence == nil && v.fenceNode == nil && (w.claim.node != nil || v.entry != nil) {
+	if w.claim != nil && w.fence == nil && v.fenceNode == nil && !isMarked(w.claim.node) && (w.claim.node != nil || v.entry != nil) {
 		w.fence = w.addNodeWatch(w.object.fencePath, false)
 		return w.read(ctx, s)
 	}
@@ -204,7 +204,7 @@ func (w *objectWatch) read(ctx context.Context, s *session) (*objectVersion, err
 		w.fence = nil
 		return w.cachedVersion(), nil
 	}
-	return v, nil
+	return v, w.object.readPublisher(ctx, s, v)
 }
 
 // watchLatches makes w.latches match the children of the directory.

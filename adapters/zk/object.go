@@ -87,6 +87,12 @@ func (o *object) latestVersion(ctx context.Context, s *session, fresh bool) (*ob
 	return v, nil
 }
 
+func (o *object) dropCache() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.cachedVersion = nil
+}
+
 // beginWrite stores a write before it is sent, because the watch may see it
 // before the response arrives.
 func (o *object) beginWrite(base, next *objectVersion) {
@@ -149,7 +155,9 @@ func (o *object) cacheWatchedVersion(v *objectVersion, l *leadership) []ownWrite
 	if o.pendingWrite != nil && o.pendingWrite.after.equal(l) {
 		included = append(included, ownWrite{before: o.pendingWrite.before, after: *l})
 	}
-	return included
+
+	// A push beside participants fails even if it writes, so only the watch can tell the journal of it.
+	return slices.DeleteFunc(included, func(w ownWrite) bool { return len(w.after.participants) > 0 })
 }
 
 func (o *object) finishedWriteCount() int {

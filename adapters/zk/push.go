@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 
 	gozk "github.com/go-zookeeper/zk"
@@ -44,20 +43,48 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 	}
 	defer s.suspendReadBatching()()
 
-	base, err := o.latestVersion(ctx, s, doc.Fresh)
-	if err != nil {
-		return projector.Receipt{}, classifyReadError(err)
-	}
-	claim, err := o.readClaim(ctx, s, base, doc)
+	st, err := o.readPathState(ctx, s, doc)
 	if err != nil {
 		return projector.Receipt{}, err
 	}
-	if doc.Owner != "" && claim == nil && base.entry == nil {
-		// Nothing was written to this path, so a fence under our names is another path's.
-		base = o.newVersion(nil, nil, base.latchDirectory, base.revision)
-	}
 	// Once journald has withdrawn a leader, others are free to use the node, or to delete it.
-	doc = doc.For(base.fence.Owner, base.fence.Sequence)
+	doc = doc.For(st.fence.Owner, st.fence.Sequence)
+	switch {
+	case len(st.participants) > 0:
+		return o.pushBesideParticipants(ctx, s, st, doc)
+	case isMarked(st.claim):
+		return o.pushToMarkedPath(ctx, s, st, doc)
+	}
+	return o.publish(ctx, s, st, doc)
+}
+
+// pathState is all that a push knows of an object's path.
+type pathState struct {
+	*objectVersion
+	claim        *node   // nil if the path is not claimed yet
+	participants []*node // of another election
+}
+
+func (o *object) readPathState(ctx context.Context, s *session, doc *projector.Document) (*pathState, error) {
+	base, err := o.latestVersion(ctx, s, doc.Fresh)
+	if err != nil {
+		return nil, classifyReadError(err)
+	}
+	claim, err := o.readClaim(ctx, s, base, doc)
+	if err != nil {
+		return nil, err
+	}
+	if doc.Owner != "" && (isMarked(claim) || (claim == nil && base.entry == nil)) {
+		// Nothing was written to this path, so a fence under our names is another path's.
+		base = o.newVersion(base.entry, nil, base.latchDirectory, base.revision)
+	}
+	participants, err := o.findParticipants(ctx, s, base)
+	return &pathState{objectVersion: base, claim: claim, participants: participants}, err
+}
+
+// publish writes the entry of doc, if it has one.
+func (o *object) publish(ctx context.Context, s *session, st *pathState, doc *projector.Document) (projector.Receipt, error) {
+	base := st.objectVersion
 	unchanged := projector.Receipt{Revision: base.revision}
 	e, ok := doc.Entries[o.component]
 	if !ok {
@@ -66,30 +93,26 @@ func (o *object) push(ctx context.Context, doc *projector.Document) (projector.R
 
 	content, err := o.layout.encode(doc.Sequence, &e)
 	if err != nil {
-		return projector.Receipt{
-			Revision: base.revision,
-			Rejected: map[string]error{o.component: err},
-		}, nil
+		rejected := doc.RejectAll(err)
+		rejected.Revision = base.revision
+		return rejected, nil
 	}
 	if err := doc.Admit(base.fence.Owner, base.fence.Sequence); err != nil {
 		return unchanged, err
 	}
-	if err := o.checkClaim(claim); err != nil {
+	if err := cmp.Or(o.checkClaim(st.claim), o.checkText(st, doc)); err != nil {
 		return unchanged, err
 	}
 
 	p := o.newWritePlan(base, doc, &e, content)
-	p.claim = claim
-	if !p.needsWrite && base.entry != nil {
+	p.claim = st.claim
+	if p.needsWrite || base.entry != nil {
 		if err := checkLatchDirectory(base); err != nil { // the right node may be hidden by another
 			return unchanged, err
 		}
 	}
 	if !p.needsWrite {
 		return unchanged, classifyReadError(o.checkRights(ctx, s, base))
-	}
-	if err := o.checkWritable(ctx, s, base); err != nil {
-		return projector.Receipt{}, err
 	}
 	if p.placesFence() {
 		if p.formerFence, err = o.fenceDeletion(ctx, s, base); err != nil {
@@ -161,6 +184,12 @@ func (p *writePlan) placesFence() bool {
 // createsEntry reports whether the node with the leader must be created.
 func (p *writePlan) createsEntry() bool { return p.baseVersion.entry == nil && !p.keepEntry }
 
+// replacesEntry reports whether that node must be deleted and created again, since others wait behind it. A new
+// value would use up their watch, which Curator's latch does not renew, and they would never see the node go.
+func (p *writePlan) replacesEntry() bool {
+	return p.baseVersion.entry != nil && len(p.baseVersion.latches) > 1 && !p.keepEntry && !p.content.mustBeAbsent
+}
+
 func (o *object) newWritePlan(
 	base *objectVersion, doc *projector.Document, e *projector.Entry, c nodeContent,
 ) *writePlan {
@@ -207,36 +236,7 @@ func (o *object) isSameStoredLeader(current, leader *journal.LeaderInfo) bool {
 	return current.Session == leader.Session && current.Address == leader.Address
 }
 
-// checkWritable returns an error if another system uses the object for its
-// election.
-func (o *object) checkWritable(ctx context.Context, s *session, base *objectVersion) error {
-	if base.entry != nil && base.entry.ephemeralOwner != 0 {
-		return permanentError(errEphemeralNode)
-	}
-
-	switch o.target.spec.Layout {
-	case Latch:
-		return checkLatchDirectory(base)
-	case Flink:
-		if base.entry != nil {
-			return nil
-		}
-		// A Flink cluster that has elected a leader but not published
-		// it has only a latch.
-		latches, err := s.listChildren(ctx, path.Join(path.Dir(path.Dir(o.path)), "latch"))
-		if err != nil {
-			return classifyReadError(err)
-		}
-		if latches != nil && len(latches.names) > 0 {
-			return permanentError(errLiveElection)
-		}
-	}
-	return nil
-}
-
-// checkLatchDirectory returns an error if other participants use the latch for
-// their election. If one joins later, there is no harm: it waits behind
-// journald's node.
+// checkLatchDirectory returns an error if somebody else's node comes first in a latch.
 func checkLatchDirectory(base *objectVersion) error {
 	switch {
 	case len(base.latches) == 0 || base.latches[0].name == ownLatchName:
@@ -265,7 +265,7 @@ func (o *object) readClaim(ctx context.Context, s *session, base *objectVersion,
 // checkClaim returns an error if another component has claimed the path, because
 // the two would overwrite each other for ever.
 func (o *object) checkClaim(claim *node) error {
-	if claim != nil && string(claim.data) != o.pathOwnerName() {
+	if claim != nil && !isMarked(claim) && string(claim.data) != o.pathOwnerName() {
 		return permanentError(fmt.Errorf("%w (%s says %q)", errPathClaimed, o.claimNodePath, claim.data))
 	}
 	return nil
@@ -277,6 +277,9 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 	acl, err := o.prepareCreation(ctx, s, p)
 	if err != nil {
 		return nil, classifyReadError(err)
+	}
+	if err := o.checkNobodyJoined(ctx, s, p); err != nil {
+		return nil, err
 	}
 
 	if p.fence.Generation == "" || p.placesFence() {
@@ -306,11 +309,24 @@ func (o *object) write(ctx context.Context, s *session, p *writePlan) (*objectVe
 	return written, nil
 }
 
+// commit applies a transaction that writes no leader. The watch reports it like a change by somebody else.
+func (o *object) commit(ctx context.Context, s *session, ops ...any) error {
+	defer o.dropCache()
+	err := o.target.client.opts.Wrap(ctx, func(ctx context.Context) error {
+		_, err := runRequest(ctx, s, func(conn *gozk.Conn) ([]gozk.MultiResponse, error) { return conn.Multi(ops...) })
+		return err
+	})
+	if err != nil {
+		return classifyWriteError(translateErrorCode(err))
+	}
+	return nil
+}
+
 // prepareCreation creates the parents of the nodes that a plan adds, and returns their ACL.
 // A plan that adds none needs no right to create, and no room in a quota.
 func (o *object) prepareCreation(ctx context.Context, s *session, p *writePlan) ([]gozk.ACL, error) {
 	keepsGeneration := p.fence.Generation != "" && p.fence.Generation == p.baseVersion.fence.Generation
-	if !p.createsEntry() && !p.placesFence() && p.claim != nil && keepsGeneration {
+	if !p.createsEntry() && !p.replacesEntry() && !p.placesFence() && p.claim != nil && keepsGeneration {
 		return nil, nil
 	}
 	u, err := o.user(ctx, s)
@@ -375,6 +391,9 @@ func (o *object) transactionOps(p *writePlan, fenceData []byte, acl []gozk.ACL) 
 		ops = append(ops, &gozk.CheckVersionRequest{Path: entryPath, Version: entry.version})
 	case p.content.mustBeAbsent:
 		ops = append(ops, &gozk.DeleteRequest{Path: entryPath, Version: entry.version})
+	case p.replacesEntry():
+		ops = append(ops,
+			&gozk.DeleteRequest{Path: entryPath, Version: entry.version}, &gozk.CreateRequest{Path: entryPath, Data: p.content.data, Acl: acl})
 	default:
 		ops = append(ops, &gozk.SetDataRequest{Path: entryPath, Data: p.content.data, Version: entry.version})
 	}
@@ -416,7 +435,7 @@ func (o *object) versionAfterWrite(p *writePlan, fenceData []byte, stat *gozk.St
 	case p.keepEntry:
 	case p.content.mustBeAbsent:
 		entry = nil
-	case entry == nil:
+	case entry == nil, p.replacesEntry():
 		entry = &node{data: p.content.data, zxid: fenceNode.zxid, createdZxid: fenceNode.zxid}
 	default:
 		entry = &node{
@@ -443,6 +462,9 @@ func (o *object) versionAfterWrite(p *writePlan, fenceData []byte, stat *gozk.St
 	}
 	if len(directory.latches) != len(p.baseVersion.latches) {
 		directory.childChangeCount++
+	}
+	if p.replacesEntry() {
+		directory.childChangeCount += 2
 	}
 	return o.newVersion(nil, fenceNode, directory, 0)
 }

@@ -276,10 +276,6 @@ func TestLiveElectionIsNotWritten(t *testing.T) {
 	require.ErrorContains(t, err, "comes before ours, so that readers don't see it: -marker")
 	_, err = latch.Push(t.Context(), markFresh(document(7, "b", leader("http://ours"))))
 	require.ErrorIs(t, err, projector.ErrPermanent, "also if journald's own node is right")
-
-	w.push(latch, document(7, "c", leader("http://ours")))
-	w.create(w.base+"/latch/c/_c_"+uuid.NewString()+"-latch-", "http://late", gozk.FlagEphemeral|gozk.FlagSequence)
-	w.push(latch, markFresh(document(8, "c", leader("http://next"))))
 }
 
 func markFresh(doc *projector.Document) *projector.Document {

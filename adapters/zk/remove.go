@@ -34,13 +34,9 @@ func (t *target) Remove(ctx context.Context, doc *projector.Document) error {
 		return classifyReadError(err)
 	}
 	if len(ops) > 0 {
-		err = t.client.opts.Wrap(ctx, func(ctx context.Context) error {
-			_, err := runRequest(ctx, s, func(conn *gozk.Conn) ([]gozk.MultiResponse, error) { return conn.Multi(ops...) })
-			return err
-		})
-	}
-	if err != nil {
-		return classifyWriteError(fmt.Errorf("delete %s: %w", o.path, err))
+		if err := o.commit(ctx, s, ops...); err != nil {
+			return fmt.Errorf("delete %s: %w", o.path, err)
+		}
 	}
 	if err := o.checkRemoved(ctx, s); err != nil {
 		return err
@@ -101,7 +97,7 @@ func (o *object) removal(ctx context.Context, s *session, doc *projector.Documen
 	}
 	claim, claimErr := o.readClaim(ctx, s, v, doc)
 	empty, layoutErr := o.layout.encode(v.fence.Sequence, &projector.Entry{})
-	isOurs := claim != nil && o.checkClaim(claim) == nil && doc.Admit(v.fence.Owner, v.fence.Sequence) == nil
+	isOurs := claim != nil && !isMarked(claim) && o.checkClaim(claim) == nil && doc.Admit(v.fence.Owner, v.fence.Sequence) == nil
 	if err := errors.Join(claimErr, layoutErr); err != nil || !isOurs || !empty.matchesNode(v.entry, nil) {
 		return nil, err
 	}

@@ -62,22 +62,24 @@ func (t *target) allObjects() ([]*object, <-chan struct{}) {
 }
 
 // Push implements [projector.Target]. Each component has its own object, so a
-// document has only one entry.
+// document has at most one entry.
 func (t *target) Push(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	if t.spec.Observe {
 		return projector.Receipt{}, fmt.Errorf("%w: target %s is only observed",
 			projector.ErrPermanent, t.spec.Name)
 	}
 
-	receipt := projector.Receipt{}
-	for component := range doc.Entries {
-		o, err := t.object(component)
-		if err != nil {
-			return doc.RejectAll(err), nil
-		}
-		if receipt, err = o.push(ctx, doc); err != nil {
-			return receipt, fmt.Errorf("%s: %w", o.path, err)
-		}
+	component := doc.Component
+	for name := range doc.Entries {
+		component = name
+	}
+	o, err := t.object(component)
+	if err != nil {
+		return doc.RejectAll(err), nil
+	}
+	receipt, err := o.push(ctx, doc)
+	if err != nil {
+		return receipt, fmt.Errorf("%s: %w", o.path, err)
 	}
 	return receipt, nil
 }
@@ -125,6 +127,7 @@ func (l *leadership) observation(component string) projector.Observation {
 		Owner:        l.owner,
 		Entry:        l.entry,
 		Participants: l.participants,
+		LatchNode:    l.latchNode,
 	}
 }
 

@@ -2,9 +2,11 @@ package zk
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/leadership-journal/journald/internal/wire/znode"
 	"github.com/leadership-journal/journald/journal"
 )
 
@@ -20,6 +22,8 @@ type objectVersion struct {
 	fence     *fence // decoded fenceNode; never nil
 	latchDirectory
 	revision uint64 // highest zxid of any of the nodes, or of their deletion
+
+	publisher string // see [object.readPublisher]
 }
 
 // latchDirectory is the content of the directory of a latch.
@@ -33,12 +37,10 @@ type latchNode struct {
 	node *node
 }
 
-// ownLatchName is the name of journald's node in the directory of a latch.
-// Curator sorts the nodes by the number after the last "latch-". All nodes of
-// Curator come after this one.
+// Curator sorts the nodes of a latch by the number after the last "latch-".
 const (
 	latchNumberPrefix = "latch-"
-	ownLatchName      = "_c_7f0c6e0e-8f6a-5b0c-9d3e-6a6f75726e61-latch-0000000000"
+	ownLatchName      = znode.OwnLatchName
 )
 
 // newVersion creates a snapshot from the znodes of a component. The parameter
@@ -95,7 +97,7 @@ func (o *object) read(ctx context.Context, s *session) (*objectVersion, error) {
 	}
 
 	if o.isLatch() {
-		directory, absentSince, err = o.readDirectory(ctx, s)
+		directory, absentSince, err = s.readDirectory(ctx, o.path)
 	} else {
 		entry, absentSince, err = s.getNodeOrAbsenceRevision(ctx, o.path)
 	}
@@ -115,7 +117,7 @@ func (o *object) read(ctx context.Context, s *session) (*objectVersion, error) {
 			v.fence.Generation = ""
 		}
 	}
-	return v, nil
+	return v, o.readPublisher(ctx, s, v)
 }
 
 // readFence is getNodeOrAbsenceRevision for the fence, wherever it is.
@@ -144,22 +146,20 @@ func (s *session) getNodeOrAbsenceRevision(ctx context.Context, path string) (*n
 
 // readDirectory reads the nodes in the directory of a latch. If one of them is
 // deleted in the meantime, it starts again.
-func (o *object) readDirectory(
-	ctx context.Context, s *session,
-) (d latchDirectory, absentSince uint64, err error) {
+func (s *session) readDirectory(ctx context.Context, path string) (d latchDirectory, absentSince uint64, err error) {
 	for {
-		l, err := s.listChildren(ctx, o.path)
+		l, err := s.listChildren(ctx, path)
 		if err != nil {
 			return latchDirectory{}, 0, err
 		}
 		if l == nil {
-			zxid, err := s.missingNodeRevision(ctx, o.path)
+			zxid, err := s.missingNodeRevision(ctx, path)
 			return latchDirectory{}, zxid, err
 		}
 
 		latches := make([]latchNode, 0, len(l.names))
 		for _, name := range l.names {
-			n, err := s.getNode(ctx, o.path+"/"+name)
+			n, err := s.getNode(ctx, path+"/"+name)
 			if err != nil {
 				return latchDirectory{}, 0, err
 			}
@@ -181,6 +181,7 @@ type leadership struct {
 	owner        string
 	entry        *journal.LeaderInfo
 	participants []string // participants of another system's election
+	latchNode    string   // path of journald's node in an observed latch
 
 	// The server's counters, from which znodeChangeCountTo detects missed
 	// changes. Those of the entry are 0 for an observed target, because its
@@ -198,30 +199,25 @@ func (o *object) leadershipInVersion(v *objectVersion) leadership {
 	}
 
 	leaderNode := v.entry
-	if o.isLatch() {
-		leaderNode = nil
-		if len(v.latches) > 0 {
-			leaderNode = v.latches[0].node
-		}
-		l.participants = participantIDs(v.latches)
+	switch isObserved := o.target.spec.Observe; {
+	case o.isLatch() && isObserved && v.entry != nil:
+		// Each leader is written into the same node, so its session begins with that write.
+		leaderNode = &node{data: v.entry.data, createdZxid: v.entry.zxid}
+		l.latchNode, l.owner = o.entryPath(), v.publisher
+	case len(v.latches) > 0:
+		leaderNode = v.latches[0].node
+	case !isObserved && v.entry != nil && v.entry.ephemeralOwner != 0:
+		l.participants = []string{fmt.Sprintf("session 0x%x", uint64(v.entry.ephemeralOwner))}
 	}
 	if leaderNode != nil {
 		l.entry = o.layout.decode(leaderNode, v.fence)
 	}
+	for _, n := range v.latches {
+		if n.name != ownLatchName {
+			l.participants = append(l.participants, string(n.node.data))
+		}
+	}
 	return l
-}
-
-// participantIDs returns the ids of all participants, beginning with the
-// leader. If journald's node is the only one, it returns nil.
-func participantIDs(latches []latchNode) []string {
-	if len(latches) == 1 && latches[0].name == ownLatchName {
-		return nil
-	}
-	var ids []string
-	for _, l := range latches {
-		ids = append(ids, string(l.node.data))
-	}
-	return ids
 }
 
 // equal compares two states. It ignores the revision and the counters.
@@ -235,7 +231,7 @@ func (l *leadership) equal(other *leadership) bool {
 // that merely rises is harmless, but one that falls means that the fence was
 // deleted or set back.
 func (l *leadership) needsReport(next *leadership) bool {
-	return next.sequence < l.sequence || next.owner != l.owner ||
+	return next.sequence < l.sequence || next.owner != l.owner || next.latchNode != l.latchNode ||
 		!l.entry.Equal(next.entry) ||
 		!slices.Equal(l.participants, next.participants)
 }

@@ -220,6 +220,9 @@ func order(actor string, data journal.Data) string {
 		if d.Settles != 0 && d.Decision != nil {
 			return actor + " no longer waits for the former lease"
 		}
+		if d.AdoptedTarget() != "" {
+			return actor + " adopted the target " + d.AdoptedTarget()
+		}
 		if d.Adopts != "" {
 			return actor + " adopted the objects of journal " + d.Adopts
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/keys"
 	"github.com/leadership-journal/journald/internal/observer/zookeeper"
 	"github.com/leadership-journal/journald/internal/testenv/observertest"
+	"github.com/leadership-journal/journald/internal/wire/znode"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -100,4 +101,25 @@ func TestUnreadableLockIsNotKnown(t *testing.T) {
 	allow(gozk.PermAll)
 	await("a leads")
 	require.Equal(t, []string{"grant a", "grant a"}, j.Terms())
+}
+
+func TestParticipantsBehindAZnodeOfJournald(t *testing.T) {
+	j, p := observertest.New(t), newParticipant(t)
+	source := p.newSource()
+	for _, latch := range []string{"/blocked", "/published"} {
+		p.create(source.Scope + latch)
+		p.create(source.Scope + latch + "/" + znode.OwnLatchName)
+	}
+	p.join(source.Scope+"/blocked", "latch-", "a")
+	j.Run(source)
+	blocker := source.Scope + "/blocked/" + znode.OwnLatchName
+	j.AwaitEvent("note no participant could win the latch; unless journald elects their leader, delete its znode " + blocker)
+	require.Equal(t, view.Down, j.Availability("zookeeper", "blocked"))
+	require.Empty(t, j.Terms())
+
+	require.NoError(t, p.Delete(blocker, -1))
+	j.AwaitState("zookeeper", "blocked", "a leads")
+	require.Equal(t, "not listed", j.State("zookeeper", "published"))
+	p.join(source.Scope+"/published", "latch-", "b")
+	j.AwaitState("zookeeper", "published", "vacant: unmeasured")
 }

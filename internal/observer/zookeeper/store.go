@@ -96,8 +96,26 @@ func (t *tree) apply(c *znode.Change) *keys.Report {
 		r.Changed[name] = key(next)
 	}
 
+	for name := range c.Nodes {
+		t.reportBlocker(path.Dir(name), r)
+	}
 	r.Revision = strconv.FormatUint(t.fingerprint, 16)
 	return r
+}
+
+// reportBlocker gives journald's own node in a latch an owner while participants wait behind it. That
+// makes it a key of their election, whereas a latch in which journald only publishes is no election.
+func (t *tree) reportBlocker(latch string, r *keys.Report) {
+	name := path.Join(latch, znode.OwnLatchName)
+	if t.nodes[name] == nil {
+		return
+	}
+	r.Changed[name] = key(t.nodes[name])
+	for other, n := range t.nodes {
+		if n.Session != 0 && path.Dir(other) == latch && strings.Contains(path.Base(other), "latch-") {
+			r.Changed[name].Owner = "journald"
+		}
+	}
 }
 
 func key(n *znode.Node) *keys.Key {

@@ -3,6 +3,10 @@ package znode
 
 import "time"
 
+// OwnLatchName is the name of the persistent node with which journald publishes a leader in
+// the directory of a latch. All nodes of Curator come after it, so none of them wins beside it.
+const OwnLatchName = "_c_7f0c6e0e-8f6a-5b0c-9d3e-6a6f75726e61-latch-0000000000"
+
 // Node is the state of a node.
 type Node struct {
 	Data         []byte
