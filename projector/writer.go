@@ -360,6 +360,7 @@ func (c *Core) Pushed(p Push, receipt Receipt, err error, now time.Time) {
 	c.writerQueues[o.Target].finished(w)
 
 	w.updateRetryState(err)
+	w.endLift(err)
 	w.refused, w.revision = errors.Is(err, ErrPermanent), receipt.Revision
 	if receipt.Wrote && c.isRepair(w, w.componentsToPush) {
 		w.countRepair(now, c.opts.jitter)
