@@ -18,6 +18,8 @@ type State struct {
 	Owner    string // the journal that the fence belongs to
 	Entries  map[string]*journal.LeaderInfo
 	Holder   string // of the lock on the object
+
+	Participants []string // of another election
 }
 
 // Set changes the entry of a component, or removes it if entry is nil.
@@ -33,6 +35,7 @@ func (s *State) Set(component string, entry *journal.LeaderInfo) {
 func (s *State) Observation(component string) projector.Observation {
 	return projector.Observation{
 		Component: component, Revision: s.Revision, Sequence: s.Sequence, Owner: s.Owner, Entry: s.Entries[component], Holder: s.Holder,
+		Participants: s.Participants,
 	}
 }
 

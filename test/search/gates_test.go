@@ -144,7 +144,7 @@ func (t gatedTarget) Push(ctx context.Context, doc *projector.Document) (receipt
 	write := func() {
 		if w.losesWrite {
 			w.losesWrite, err = false, projector.ErrUnknownOutcome
-		} else if receipt, err = t.Target.Push(w.ctx, doc); receipt.Wrote {
+		} else if receipt, err = w.push(doc); receipt.Wrote {
 			w.targetChanged(t.instance)
 		}
 	}
@@ -167,6 +167,13 @@ func (t gatedTarget) Push(ctx context.Context, doc *projector.Document) (receipt
 		}
 	}})
 	return receipt, errors.Join(stopped, err)
+}
+
+func (w *world) push(doc *projector.Document) (projector.Receipt, error) {
+	if w.isLatch {
+		return w.pushToLatch(doc)
+	}
+	return w.target.Push(w.ctx, doc)
 }
 
 // targetChanged tells the active instance's watch. The writer is nil if it is not journald.

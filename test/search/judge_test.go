@@ -126,6 +126,9 @@ func (j *judge) noteWrite(writer *instance) {
 }
 
 func (j *judge) checkOrder(t *term) {
+	if j.latch.wasMet {
+		j.fail("journald has put %s into the latch of another election", t)
+	}
 	if t.firstRevokeStored != 0 && t.firstRevokeStored < t.firstGrantStored && !t.isHeld() {
 		j.fail("the target shows %s for %s, whose end was reported before its grant", t, t.lock.component)
 	}
@@ -144,6 +147,7 @@ func (j *judge) checkOrder(t *term) {
 func (j *judge) checkRemoval(t *term) {
 	switch {
 	case slices.Contains(j.forgotten, t):
+	case j.latch.wasMet: // the entry has made way for another election
 	case j.forgotten != nil && j.isNewJournal && t.firstGrantStored == 0 && (!t.isReported() || !j.storage.replaced.IsZero()):
 		// An operator has ended an election whose leader can't report. Or the data was lost, and then a real target would refuse the new journal.
 	case t.isHeld() && t.replica.canWork():

@@ -194,6 +194,9 @@ func (j *judge) isPaged(l *lock) bool {
 
 // checkCause fails for a page in calm times. journald's own faults are no cause.
 func (j *judge) checkCause(component string, alert *journal.Alert) {
+	if alert.Name == "TargetFailing" && j.isLatchShared() {
+		return
+	}
 	if !slices.ContainsFunc(j.locks, func(l *lock) bool { return (component == "" || l.component == component) && l.hadTrouble(alert.Name) }) {
 		j.fail("%s pages although a healthy leader has been working: %s", alert.Name, alert.Reason)
 	}

@@ -68,6 +68,8 @@ func (j *judge) lack(l *lock) (what string, since time.Time, limit time.Duration
 			return fmt.Sprintf("the target has shown %s, although an operator has run forget", l.shown), l.freeSince, showWithin
 		}
 	case t.replica.isCutOff || !j.followsPolicy(t.replica): // journald does not hear it
+	case j.isLatchShared():
+		return j.lackInLatch(t), later(t.since, j.latch.joinedAt), showWithin
 	case l.shown != t && t.replica.route.hasAgent && t.store > 0:
 		if j.except(rebuiltRole); !j.isPaged(l) {
 			return fmt.Sprintf("journald has refused %s without a critical alert", t), t.since, j.yieldWithin()

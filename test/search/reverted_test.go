@@ -61,6 +61,14 @@ func TestSearchCanFail(t *testing.T) {
 			"BackupLeaders Feature = 12", "BackupLeaders Feature = 99", "report/laggard", "a former leader is back",
 		},
 		{
+			"a path is refused only while a participant is there", "projector/documents.go",
+			"isElecting(g, w.object),", "true,", "report/mistaken-latch", "into the latch of another election",
+		},
+		{
+			"a participant waits behind journald's entry", "projector/foreign.go",
+			"return t != nil && len(t.Participants) > 0", "return false", "report/stray", "has blocked another election",
+		},
+		{
 			"an agent lets an unhealthy program back in", "agent/roleorders.go",
 			"(isFit || answer.Needed)", "(isFit || !answer.StandBack)", "role/habits", "is let in again",
 		},

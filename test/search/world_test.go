@@ -48,6 +48,7 @@ type world struct {
 	heartbeats *sim.Heartbeats
 	target     sim.Target
 	laggard    sim.Target
+	latch      latch
 	backups    []sim.State // of the target, after each change of its entries
 	losesWrite bool        // the next one to the target
 	hosts      []*host
@@ -65,6 +66,7 @@ func newWorld(ctx context.Context, s *setting) *world {
 	w.policy.Health.HoldDown, w.policy.ConfirmWithin = policy.Duration(s.holdDown), policy.Duration(s.leaderlessAfter)
 	w.policy.LeaderlessAfter, w.policy.Lease.Duration = policy.Duration(s.leaderlessAfter), policy.Duration(s.lease)
 	w.target.Base, w.laggard.Watched = firstTargetRevision, func(func(projector.Observation) error) {}
+	w.target.IsOwn = s.isLatch
 	w.policy.Health.MaxYields = cmp.Or(s.maxYields, w.policy.Health.MaxYields)
 	w.policy.Health.Window = cmp.Or(policy.Duration(s.yieldWindow), w.policy.Health.Window)
 	if s.clearsOnRevoke {
