@@ -110,7 +110,7 @@ func (c collection[T]) list(ctx context.Context, visit func(*T)) (revision strin
 func (c collection[T]) mirror(ctx context.Context, keep func(*T) bool, changed func(map[string]*T)) {
 	m := &mirror[T]{collection: c, keep: keep, changed: changed}
 	loop := listwatch.Loop[*kubeclient.Event[T]]{
-		Name: c.resource, StableAfter: healthyWatch,
+		Name: c.resource, StableAfter: healthyWatch, Verify: m.verify,
 		List: m.load, Open: kubeclient.Decoded(m.watch, kubeclient.JSON[T]), Handle: m.handle, Failed: m.noteFailure,
 	}
 	loop.Run(ctx)
@@ -163,6 +163,18 @@ func (m *mirror[T]) load(ctx context.Context) (uint64, error) {
 	}
 	m.changed(m.kept)
 	return parseRevision(revision)
+}
+
+func (m *mirror[T]) verify(ctx context.Context, revision uint64) error {
+	var page metav1.PartialObjectMetadataList
+	if err := m.do(ctx, m.query().Param("limit", "1"), nil, &page); err != nil {
+		return err
+	}
+	newest, err := parseRevision(page.ResourceVersion)
+	if err != nil {
+		return err
+	}
+	return listwatch.CheckReached(revision, newest)
 }
 
 func (m *mirror[T]) watch(ctx context.Context, revision uint64) (io.ReadCloser, error) {

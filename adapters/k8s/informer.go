@@ -30,8 +30,8 @@ const (
 //
 // Its handlers receive the listed object, and then each event. If the API
 // server ends the watch normally, the next watch continues at the last
-// revision, without a gap. After any other end (410 Gone, a lost connection, an
-// error) the informer lists the object again.
+// revision, without a gap, provided that the server still has it. After any other
+// end (410 Gone, a lost connection, an error) the informer lists the object again.
 type informer struct {
 	resource
 	references int    // number of users; guarded by informerSet.mu
@@ -128,7 +128,7 @@ func (i *informer) removeHandler(h *eventHandler) {
 // longer each time, and starts again.
 func (i *informer) run(ctx context.Context) {
 	loop := listwatch.Loop[*kubeclient.Event[objectVersion]]{
-		Name: i.resource.String(), StableAfter: healthyWatch,
+		Name: i.resource.String(), StableAfter: healthyWatch, Verify: i.verify,
 		List: i.load, Open: kubeclient.Decoded(i.watch, i.newEventDecoder), Handle: i.handleEvent, Failed: i.waitToRetry,
 	}
 	loop.Run(ctx)
@@ -213,6 +213,14 @@ func (i *informer) load(ctx context.Context) (revision uint64, err error) {
 		return 0, err
 	}
 	return revision, nil
+}
+
+func (i *informer) verify(ctx context.Context, revision uint64) error {
+	_, newest, err := i.list(ctx)
+	if err != nil {
+		return err
+	}
+	return listwatch.CheckReached(revision, newest)
 }
 
 // watch passes on a listed object only once its watch is open, since that ends a gap.

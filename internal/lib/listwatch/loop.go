@@ -20,6 +20,18 @@ const (
 
 var errEndedAtOnce = errors.New("the API server ended the watch at once")
 
+// ErrWentBack means that the API server has lost changes that it once sent, as after a restore of etcd.
+var ErrWentBack = errors.New("the API server has gone back in time")
+
+// CheckReached returns [ErrWentBack] if the server has not reached a revision. newest must come from a list
+// without a resourceVersion. etcd vouches for such a list, so a server whose cache merely lags passes.
+func CheckReached(revision, newest uint64) error {
+	if newest < revision {
+		return fmt.Errorf("%w, from revision %d to %d", ErrWentBack, revision, newest)
+	}
+	return nil
+}
+
 // Watch is an open watch.
 type Watch[E any] struct {
 	// Next waits for an event. After the last one the error is io.EOF.
@@ -38,6 +50,11 @@ type Loop[E any] struct {
 	Open   func(ctx context.Context, revision uint64) (Watch[E], error)
 	Handle func(E) // also gets bookmarks
 
+	// Verify is called before a watch continues an earlier one, and its error counts as that of the watch.
+	// An API server accepts a watch from a revision that it has not reached, and sends nothing.
+	// So a loop with List needs Verify too, see [CheckReached].
+	Verify func(ctx context.Context, revision uint64) error
+
 	// Failed is told of each failure, of whether a stable watch came before it, and of the backoff.
 	// It returns the time that the loop is to wait.
 	Failed func(ctx context.Context, err error, wasStable bool, backoff time.Duration) time.Duration
@@ -46,7 +63,7 @@ type Loop[E any] struct {
 	StableAfter time.Duration
 	MaxBackoff  time.Duration // 0 means [MaxBackoff]
 
-	// IsGone reports whether the API server has discarded a revision. After any other failure the
+	// IsGone reports whether the API server lacks a revision. After any other failure the
 	// loop continues at the last one. If it is nil, each failure is a gap.
 	IsGone func(error) bool
 
@@ -80,14 +97,19 @@ func (l *Loop[E]) Run(ctx context.Context) {
 
 func (l *Loop[E]) listAndWatch(ctx context.Context) (err error) {
 	for hasListed := false; ctx.Err() == nil; {
-		if l.revision == 0 && l.List != nil {
+		watch := l.watch
+		switch {
+		case l.List == nil:
+		case l.revision != 0:
+			watch = l.verifyAndWatch
+		default:
 			if l.revision, err = l.List(ctx); err != nil {
 				return err
 			}
 			hasListed = true
 		}
 		began := time.Now()
-		if err = l.watch(ctx); time.Since(began) >= l.StableAfter {
+		if err = watch(ctx); time.Since(began) >= l.StableAfter {
 			hasListed = false
 		}
 		isGone := l.IsGone != nil && l.IsGone(err)
@@ -100,6 +122,13 @@ func (l *Loop[E]) listAndWatch(ctx context.Context) (err error) {
 		}
 	}
 	return ctx.Err()
+}
+
+func (l *Loop[E]) verifyAndWatch(ctx context.Context) error {
+	if err := l.Verify(ctx, l.revision); err != nil {
+		return err
+	}
+	return l.watch(ctx)
 }
 
 // watch returns nil when the API server ends the watch normally.

@@ -40,8 +40,8 @@ const (
 //	revision <= revisionAtReconnect  late: delayed by a lost connection
 //	otherwise                        live
 //
-// If the API server has discarded that revision, the feed lists the current
-// objects, and the time in between is recorded as not observed.
+// If the API server has discarded that revision, or has gone back in time, the feed
+// lists the current objects, and the time in between is recorded as not observed.
 //
 // Only the goroutine of run changes the fields, except for watchHealth.
 type watchFeed struct {
@@ -51,11 +51,10 @@ type watchFeed struct {
 	outageRecorder *outageRecorder
 	watchHealth    watchHealth
 
-	revision             uint64 // as saved before the restart, or 0
-	hasInitialList       bool   // the tracker has received a list
-	listedSinceLastWatch bool   // no watch has followed the last list yet
-	revisionAtReconnect  uint64 // the server's revision when the feed reconnected
-	revisionAtRestart    uint64 // the server's revision when journald restarted
+	revision            uint64 // as saved before the restart, or 0
+	hasInitialList      bool   // the tracker has received a list
+	revisionAtReconnect uint64 // the server's revision when the feed reconnected
+	revisionAtRestart   uint64 // the server's revision when journald restarted
 
 	// backlog holds the objects that changed while journald was down, until the
 	// watch has delivered these changes. The value is the revision to wait for,
@@ -76,7 +75,7 @@ const currentRevision = 0
 func (f *watchFeed) run(ctx context.Context) {
 	loop := listwatch.Loop[*kubeclient.Event[kubewire.Object]]{
 		Name: f.query.String(), IsGone: kubeclient.IsRevisionGone, StableAfter: minStableWatchAge,
-		List: f.loadObjects, Handle: f.handleEvent, Failed: f.noteFailure,
+		List: f.loadObjects, Verify: f.verify, Handle: f.handleEvent, Failed: f.noteFailure,
 		Open: kubeclient.Decoded(f.watch, func(body io.Reader) kubeclient.Decoder[kubewire.Object] {
 			decoder := kubewire.NewDecoder(f.query.responseKind, body, &f.source.decodeBuffers)
 			return kubeclient.Wire(decoder, func(o *kubewire.Object) *kubewire.Object { return o })
@@ -124,7 +123,7 @@ func (f *watchFeed) loadObjects(ctx context.Context) (uint64, error) {
 		if err == nil {
 			return f.revision, nil
 		}
-		if !kubeclient.IsRevisionGone(err) && !apierrors.IsBadRequest(err) {
+		if !isPastUnavailable(err) {
 			return 0, err
 		}
 	}
@@ -140,17 +139,24 @@ func (f *watchFeed) loadObjects(ctx context.Context) (uint64, error) {
 	f.watchHealth.listReceived(revision)
 
 	f.hasInitialList = true
-	f.listedSinceLastWatch = true
 	f.revisionAtReconnect = 0
 	f.revisionAtRestart = 0
 	f.setBacklog(nil)
 	return revision, nil
 }
 
+// isPastUnavailable reports whether a list at an earlier revision has failed for good.
+func isPastUnavailable(err error) bool {
+	return kubeclient.IsRevisionGone(err) || apierrors.IsBadRequest(err)
+}
+
 // resume loads the objects as they were at the saved revision. A watch does not
 // signal when it has caught up, so resume also lists the current objects. The
 // difference between the two lists is the backlog to wait for.
 func (f *watchFeed) resume(ctx context.Context) error {
+	if _, err := f.newestSince(ctx, f.revision); err != nil {
+		return err
+	}
 	before, _, err := f.list(ctx, f.revision)
 	if err != nil {
 		return err
@@ -275,29 +281,8 @@ func (s *Source) getJSON(ctx context.Context, request *rest.Request, into any) e
 	return nil
 }
 
-// newestRevision returns the present revision of the API server.
-func (f *watchFeed) newestRevision(ctx context.Context) (uint64, error) {
-	var page kubewire.List
-	request := f.newRequest().Param("limit", "1").SetHeader("Accept", f.query.acceptHeader(listRequest))
-	if err := f.source.getJSON(ctx, request, &page); err != nil {
-		return 0, fmt.Errorf("list %s: %w", &f.query, err)
-	}
-	return strconv.ParseUint(page.Metadata.ResourceVersion, 10, 64)
-}
-
 // watch opens a watch of the changes since a revision.
 func (f *watchFeed) watch(ctx context.Context, revision uint64) (io.ReadCloser, error) {
-	// After an interruption, everything up to the server's current revision
-	// will arrive late.
-	if !f.listedSinceLastWatch && revision >= f.revisionAtReconnect &&
-		f.watchHealth.interruptionDuration() > lateEventThreshold {
-		newest, err := f.newestRevision(ctx)
-		if err != nil {
-			return nil, err
-		}
-		f.revisionAtReconnect = newest
-	}
-
 	f.source.pendingRequests.Add()
 	defer f.source.pendingRequests.Done()
 	request := f.newRequest().SetHeader("Accept", f.query.acceptHeader(watchRequest))
@@ -305,7 +290,6 @@ func (f *watchFeed) watch(ctx context.Context, revision uint64) (io.ReadCloser, 
 	if err != nil {
 		return nil, err
 	}
-	f.listedSinceLastWatch = false
 	f.watchHealth.watchOpened(time.Now())
 	f.lockTracker.incidents.noteAnswer(nil)
 	return body, nil

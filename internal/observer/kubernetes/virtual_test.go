@@ -34,12 +34,14 @@ type virtualServer struct {
 	oldest   int            // a watch can't begin before this revision
 	network  networkState
 	cuts     int            // each cut ends all watches
+	restores int            // so does each restore, but without an error
 	refusal  int            // the status of all responses, unless it is 0
 	refusals map[string]int // the same for the single objects of a resource
 	reads    int            // of single objects that exist
 
 	selection   kubernetes.Selection // of its observers
 	offset      time.Duration        // of its clock
+	isLagging   bool                 // its cache has reached no revision that a list asks for
 	isUnstamped bool                 // objects have no managedFields
 }
 
@@ -152,7 +154,12 @@ func (s *virtualServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		seconds, _ := strconv.Atoi(r.URL.Query().Get("timeoutSeconds"))
 		timeout := time.Duration(seconds) * time.Second
 		time.AfterFunc(timeout, func() { s.change(func() {}) })
-		body = &virtualWatch{server: s, request: r, revision: revision, cuts: s.cuts, resource: name, end: time.Now().Add(timeout)}
+		body = &virtualWatch{
+			server: s, request: r, revision: revision, cuts: s.cuts, restores: s.restores, resource: name, end: time.Now().Add(timeout),
+		}
+	case r.URL.Query().Has("resourceVersionMatch") && (s.isLagging || revision > s.revision()):
+		status, body = http.StatusGatewayTimeout, bytes.NewBufferString(`{"kind":"Status","apiVersion":"v1","status":"Failure",
+			"reason":"Timeout","code":504,"details":{"causes":[{"reason":"ResourceVersionTooLarge"}]}}`)
 	case r.URL.Query().Has("limit"):
 		body = bytes.NewReader(s.list(name, revision))
 	case name == "pods":
@@ -196,6 +203,7 @@ type virtualWatch struct {
 	server         *virtualServer
 	request        *http.Request
 	revision, cuts int
+	restores       int
 	resource       string
 	end            time.Time
 	pending        bytes.Buffer
@@ -211,7 +219,8 @@ func (w *virtualWatch) Read(p []byte) (int, error) {
 			}
 			return w.revision < s.revision()
 		}
-		if err := s.await(w.request.Context(), w.cuts, func() bool { return hasNext() || !time.Now().Before(w.end) }); err != nil {
+		isOver := func() bool { return s.restores != w.restores || !time.Now().Before(w.end) }
+		if err := s.await(w.request.Context(), w.cuts, func() bool { return hasNext() || isOver() }); err != nil {
 			return 0, err
 		}
 		if !hasNext() {

@@ -61,8 +61,11 @@ func Decoded[T any](
 	}
 }
 
-// IsRevisionGone reports whether the API server has discarded the revision that a request asked for.
-func IsRevisionGone(err error) bool { return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) }
+// IsRevisionGone reports whether the API server has discarded a revision, or has gone back to before it.
+// Its answer "Too large resource version" proves neither, since a server whose cache lags gives it too.
+func IsRevisionGone(err error) bool {
+	return apierrors.IsResourceExpired(err) || apierrors.IsGone(err) || errors.Is(err, listwatch.ErrWentBack)
+}
 
 func (next Decoder[T]) read() (*Event[T], error) {
 	e := new(Event[T])

@@ -17,7 +17,7 @@ import (
 func TestLoopListsOnlyAfterAGap(t *testing.T) {
 	const change, gone = `{"type": "MODIFIED", "object": {"metadata": {"resourceVersion": "7"}}}`, `{"type": "ERROR", "object": {"code": 410}}`
 	for resumes, want := range map[bool]string{
-		true:  "list @5 event 200ms @7 list @5 200ms list @5 400ms @5 800ms @5 1.6s @5 3.2s @5 5s ",
+		true:  "list @5 event 200ms ?@7 list @5 200ms list @5 400ms ?@5 800ms ?@5 1.6s ?@5 3.2s ?@5 5s ",
 		false: "list @5 event 200ms list @5 400ms list @5 800ms list @5 1.6s list @5 3.2s list @5 5s ",
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -27,6 +27,7 @@ func TestLoopListsOnlyAfterAGap(t *testing.T) {
 			loop := listwatch.Loop[*Event[struct{}]]{
 				StableAfter: time.Second,
 				List:        func(context.Context) (uint64, error) { got += "list "; return 5, nil },
+				Verify:      func(context.Context, uint64) error { got += "?"; return nil },
 				Open: Decoded(func(_ context.Context, revision uint64) (body io.ReadCloser, _ error) {
 					got += fmt.Sprintf("@%d ", revision)
 					body, answers = io.NopCloser(strings.NewReader(answers[0])), answers[1:]
