@@ -281,7 +281,10 @@ func (w *watch) reportCaughtUp() error {
 // maxLag is the maximum time that a watch may take to report a change.
 const maxLag = 5 * time.Second
 
-var errBehind = errors.New("the watch does not report the latest changes")
+var (
+	errBehind   = errors.New("the watch does not report the latest changes")
+	errWentBack = errors.New("etcd was restored or replaced")
+)
 
 // probe asks the server whether there are changes that the watch has not
 // reported yet. Without it, a watch could hang unnoticed.
@@ -290,6 +293,12 @@ func (w *watch) probe(ctx context.Context) error {
 	response := &rangeResponse{}
 	if err := w.client.call(ctx, "kv/range", request, response); err != nil {
 		return fmt.Errorf("look for changes: %w", err)
+	}
+
+	// A load balancer may send the probe to a restored cluster, and leave the stream with the former one.
+	// The probe is linearizable, so a member that merely lags does not answer with a lower revision.
+	if response.Header.Cluster != w.cluster || response.Header.Revision < w.revision {
+		return errWentBack
 	}
 
 	// Deleted keys are not returned, so they show only in the count.
