@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -143,6 +144,26 @@ func (s *HTTPServer) Kill() {
 		s.tb.Fatal(fmt.Errorf("killing %s: %w", s.Name, err))
 	}
 }
+
+// Backup takes a snapshot of the server's files. restore restarts the server with them.
+func (s *HTTPServer) Backup(tb testing.TB) (restore func()) {
+	tb.Helper()
+	backup := tb.TempDir()
+	if err := s.WhileFrozen(func() error { return child.ReplaceDir(backup, s.data()) }); err != nil {
+		tb.Fatal(err)
+	}
+	return func() {
+		tb.Helper()
+		s.Kill()
+		if err := child.ReplaceDir(s.data(), backup); err != nil {
+			tb.Fatal(err)
+		}
+		s.Start()
+	}
+}
+
+// data returns the directory of a server that keeps its files under its name, as etcd does.
+func (s *HTTPServer) data() string { return filepath.Join(s.reaper.Dir, s.Name) }
 
 // Send sends a request and returns the body of the response. Any status other
 // than 200 fails the test. header alternates between names and values.

@@ -196,12 +196,12 @@ func (k *kubernetes) inventory() string {
 	return fmt.Sprint(strings.Count(k.must("GET", strings.TrimSuffix(lease, "/shop-web"), ""), `"uid"`), " Leases, ", k.watches.Load(), " watches")
 }
 
-func (k *kubernetes) backUp()  { k.restart(k.server.Backup, func() {}) }
+func (k *kubernetes) backUp()  { require.NoError(k, k.server.Backup()) }
 func (k *kubernetes) restore() { k.restart(k.server.Restore, func() {}) }
 func (k *kubernetes) rebuild() { k.restart(k.server.Rebuild, k.install) }
 
 func (k *kubernetes) restart(restart func() error, prepare func()) {
-	k.link.Cut() // the server would wait for the watches to end
+	k.link.Cut()
 	require.NoError(k, restart())
 	prepare()
 	k.link.Resume()

@@ -10,10 +10,10 @@ import (
 	"github.com/leadership-journal/journald/internal/observer/keys"
 )
 
-func source(t *testing.T, address string) *keys.Source {
-	t.Helper()
+func source(tb testing.TB, address string) *keys.Source {
+	tb.Helper()
 	s, err := consul.NewSource(consul.Options{Servers: []string{"http://" + address}}, "/apps/", "", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
+	require.NoError(tb, err)
 	return s
 }
 

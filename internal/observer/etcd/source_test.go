@@ -61,10 +61,10 @@ func (s server) put(key, value, lease string) {
 }
 
 // source returns a source for a server or a proxy.
-func source(t *testing.T, address string) *keys.Source {
-	t.Helper()
+func source(tb testing.TB, address string) *keys.Source {
+	tb.Helper()
 	s, err := etcd.NewSource(etcd.Options{Servers: []string{"http://" + address}}, "/apps", "", slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
+	require.NoError(tb, err)
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,11 +61,12 @@ func Writes(r *http.Request) bool {
 // All other requests are forwarded, watches included. Its methods are safe for
 // concurrent use.
 type HTTPFaults struct {
-	config *rest.Config
-	proxy  *httputil.ReverseProxy
-	server *http.Server
-	served sync.WaitGroup
-	stop   context.CancelFunc
+	config  *rest.Config
+	proxy   *httputil.ReverseProxy
+	server  *http.Server
+	served  sync.WaitGroup
+	watches atomic.Int64
+	stop    context.CancelFunc
 
 	mu       sync.Mutex // guards the fields below, and the rules' counters
 	rules    []*rule
@@ -196,7 +198,14 @@ func (f *HTTPFaults) Close() error {
 	return err
 }
 
+// OpenWatches returns the number of watches that have not ended.
+func (f *HTTPFaults) OpenWatches() int { return int(f.watches.Load()) }
+
 func (f *HTTPFaults) serve(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Query().Has("watch") {
+		f.watches.Add(1)
+		defer f.watches.Add(-1)
+	}
 	fault := f.choose(r)
 	switch {
 	case fault == nil:

@@ -9,13 +9,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/leadership-journal/journald/internal/testenv/child"
 )
 
 // Backup saves a copy of etcd's data for [Kubernetes.Restore], in place of any
-// earlier one. It stops etcd and the API server meanwhile, so that the copy is
-// consistent.
+// earlier one. etcd is frozen meanwhile, so the copy is like a snapshot of its disk.
 func (k *Kubernetes) Backup() error {
-	if err := k.whileStopped(func() error { return replace(k.backupDir(), k.dataDir()) }); err != nil {
+	if err := k.etcd.WhileFrozen(func() error { return child.ReplaceDir(k.backupDir(), k.dataDir()) }); err != nil {
 		return fmt.Errorf("backing up etcd: %w", err)
 	}
 	return nil
@@ -25,7 +26,7 @@ func (k *Kubernetes) Backup() error {
 // later writes are lost, and their revisions are assigned a second time. It
 // restarts both servers.
 func (k *Kubernetes) Restore() error {
-	if err := k.whileStopped(func() error { return replace(k.dataDir(), k.backupDir()) }); err != nil {
+	if err := k.whileStopped(func() error { return child.ReplaceDir(k.dataDir(), k.backupDir()) }); err != nil {
 		return fmt.Errorf("restoring etcd: %w", err)
 	}
 	return nil
@@ -43,14 +44,11 @@ func (k *Kubernetes) dataDir() string { return filepath.Join(k.reaper.Dir, "data
 
 func (k *Kubernetes) backupDir() string { return filepath.Join(k.reaper.Dir, "backup") }
 
-// whileStopped stops the API server and etcd, runs action, and starts them
+// whileStopped kills the API server and etcd, runs action, and starts them
 // again, even if action fails.
 func (k *Kubernetes) whileStopped(action func() error) error {
-	if err := k.StopAPIServer(); err != nil {
+	if err := errors.Join(k.apiServer.Kill(), k.etcd.Kill()); err != nil {
 		return err
-	}
-	if err := k.etcd.Stop(stopTimeout); err != nil {
-		return fmt.Errorf("stopping etcd: %w", err)
 	}
 
 	actionErr := action()
@@ -58,14 +56,6 @@ func (k *Kubernetes) whileStopped(action func() error) error {
 		return errors.Join(actionErr, fmt.Errorf("starting etcd again: %w", err))
 	}
 	return errors.Join(actionErr, k.StartAPIServer())
-}
-
-// replace replaces a directory by a copy of another.
-func replace(directory, source string) error {
-	if err := os.RemoveAll(directory); err != nil {
-		return err
-	}
-	return os.CopyFS(directory, os.DirFS(source))
 }
 
 // FillEtcd makes etcd refuse writes until the end of the test. It writes no

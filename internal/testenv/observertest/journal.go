@@ -1,4 +1,4 @@
-// Package observertest has a journal for tests of observers.
+// Package observertest has a journal for tests of observers, and the suite that each of them passes.
 package observertest
 
 import (
