@@ -55,7 +55,10 @@ func TestConformance(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			conformance.Suite{New: s.newObject, Visible: s.visible, Owned: true, Rechecks: true}.Run(t)
+			conformance.Suite{
+				New: s.newObject, NewServer: s.newServer, Visible: s.visible, Owned: true, Rechecks: true,
+				Repeats: name != "lease", // all kinds watch alike, and only this one has an object for each component
+			}.Run(t)
 		})
 	}
 }
@@ -90,8 +93,34 @@ type object struct {
 	direct dynamic.ResourceInterface
 }
 
+// ownServer counts watches in the proxy of its last object, since the API server's own metric has those of its controllers too.
+type ownServer struct {
+	layout layoutCase
+	server *kubeenv.Kubernetes
+	last   *object
+}
+
+func (s layoutCase) newServer(tb testing.TB) conformance.Server {
+	return &ownServer{layout: s, server: kubeenv.NewKubernetes(tb)}
+}
+
+func (s *ownServer) New(tb testing.TB) conformance.Object {
+	s.last = s.layout.newObjectIn(tb, rest.CopyConfig(s.server.Config))
+	return s.last
+}
+
+func (s *ownServer) Held(testing.TB) int { return s.last.faults.OpenWatches() }
+
+func (s *ownServer) Backup(tb testing.TB) (restore func()) {
+	require.NoError(tb, s.server.Backup())
+	return func() { require.NoError(tb, s.server.Restore()) }
+}
+
 func (s layoutCase) newObject(tb testing.TB) conformance.Object {
-	config := kube.Config(tb)
+	return s.newObjectIn(tb, kube.Config(tb))
+}
+
+func (s layoutCase) newObjectIn(tb testing.TB, config *rest.Config) *object {
 	direct, err := dynamic.NewForConfig(config)
 	require.NoError(tb, err)
 	s.spec.Namespace = kubeenv.Namespace(tb, config)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -11,13 +12,16 @@ import (
 
 	"encoding/json/v2"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/adapters/kv"
 	"github.com/leadership-journal/journald/internal/testenv"
+	"github.com/leadership-journal/journald/internal/testenv/child"
 	"github.com/leadership-journal/journald/internal/testenv/natsenv"
+	"github.com/leadership-journal/journald/internal/testenv/wait"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/projector"
 	"github.com/leadership-journal/journald/projector/conformance"
@@ -25,10 +29,51 @@ import (
 
 func TestConformance(t *testing.T) {
 	conformance.Suite{
-		New:       newObject,
+		New:       func(tb testing.TB) conformance.Object { return newObject(tb, natsenv.URLs(tb, 1)) },
+		NewServer: newServer,
 		Visible:   func(l journal.LeaderInfo) journal.LeaderInfo { return l },
 		Unwatched: true,
 	}.Run(t)
+}
+
+// ownServer is a NATS server that can be started again with other files.
+type ownServer struct {
+	node     *server.Server
+	url, dir string
+}
+
+func newServer(tb testing.TB) conformance.Server {
+	s := &ownServer{dir: tb.TempDir()}
+	s.start(tb, server.RANDOM_PORT)
+	return s
+}
+
+func (s *ownServer) start(tb testing.TB, port int) {
+	s.node, s.url = natsenv.Server(tb, func(o *server.Options) { o.StoreDir, o.Port = s.dir, port })
+}
+
+func (s *ownServer) New(tb testing.TB) conformance.Object {
+	return newObject(tb, s.url)
+}
+
+func (s *ownServer) Held(tb testing.TB) int {
+	info, err := s.node.Jsz(nil)
+	require.NoError(tb, err)
+	return info.Consumers + s.node.NumClients()
+}
+
+// Backup copies the files of the idle server, which syncs each write.
+func (s *ownServer) Backup(tb testing.TB) (restore func()) {
+	backup, port := tb.TempDir(), s.node.Addr().(*net.TCPAddr).Port
+	require.NoError(tb, child.ReplaceDir(backup, s.dir))
+	return func() {
+		clients := s.node.NumClients()
+		s.node.Shutdown()
+		s.node.WaitForShutdown()
+		s.dir = backup
+		s.start(tb, port)
+		wait.Until(tb, "the clients are back", func() bool { return s.node.NumClients() == clients })
+	}
 }
 
 // object is the key of one component, on a server of its own.
@@ -39,8 +84,7 @@ type object struct {
 	key    string
 }
 
-func newObject(tb testing.TB) conformance.Object {
-	url := natsenv.URLs(tb, 1)
+func newObject(tb testing.TB, url string) conformance.Object {
 	o := &object{
 		gate:  &writeGate{ended: make(chan struct{})},
 		proxy: testenv.NewTCPProxy(tb, natsenv.Address(url)),

@@ -20,7 +20,7 @@ func TestReference(t *testing.T) { reference().Run(t) }
 
 func TestReferencePerComponent(t *testing.T) {
 	s := reference()
-	s.New = func(testing.TB) conformance.Object { return perComponentStore{newStore("")} }
+	s.New, s.Repeats = func(testing.TB) conformance.Object { return perComponentStore{newStore("")} }, true
 	s.Run(t)
 }
 
@@ -28,7 +28,7 @@ func TestReferenceWithTrouble(t *testing.T) {
 	for name, once := range map[string]bool{"each write": false, "all checks at once": true} {
 		t.Run(name, func(t *testing.T) {
 			s := reference()
-			s.Parallel, s.Amid = true, &conformance.Trouble{Strike: strike, Once: once}
+			s.Repeats, s.Parallel, s.Amid = true, true, &conformance.Trouble{Strike: strike, Once: once}
 			s.Run(t)
 		})
 	}
@@ -37,8 +37,9 @@ func TestReferenceWithTrouble(t *testing.T) {
 func reference() conformance.Suite {
 	bug := os.Getenv(bugVariable)
 	s := conformance.Suite{
-		New:     func(testing.TB) conformance.Object { return newStore(bug) },
-		Visible: func(l journal.LeaderInfo) journal.LeaderInfo { return l },
+		New:       func(testing.TB) conformance.Object { return newStore(bug) },
+		NewServer: func(testing.TB) conformance.Server { return &memoryServer{bug: bug} },
+		Visible:   func(l journal.LeaderInfo) journal.LeaderInfo { return l },
 	}
 	if bug != "" {
 		s.Patience = time.Second // these runs fail: do not wait long
@@ -68,6 +69,7 @@ func TestSuiteDetectsBugs(t *testing.T) {
 		"reports an unknown outcome as success", "reports no gap", "reads before the gap", "reports every change", "does not report a lower fence", "does not report missing entries",
 		"does not reconnect", "ignores errors of report", "reads from the cache", "reads no fence", "reads in another order",
 		"ignores the end of the context", "returns an empty state after an error", "writes during a read", "reports only the newest change",
+		"leaves a watch at its end", "leaves a watch at a reconnect", "leaves a watch at a deletion", "resumes at a lost revision",
 	} {
 		t.Run(bug, func(t *testing.T) { requireDetected(t, bug, "TestReference") })
 	}

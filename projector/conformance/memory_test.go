@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/leadership-journal/journald/journal"
@@ -39,7 +40,8 @@ type change struct {
 
 // store is a backend in memory with one object.
 type store struct {
-	bug string
+	bug     string
+	watches atomic.Int64
 
 	mu        sync.Mutex
 	history   []change
@@ -49,6 +51,30 @@ type store struct {
 	strikes   int
 	heldFault conformance.Fault // of the held write
 	changed   chan struct{}
+}
+
+// memoryServer is the store of the object that it has made last.
+type memoryServer struct {
+	bug  string
+	last *store
+}
+
+func (m *memoryServer) New(testing.TB) conformance.Object {
+	m.last = newStore(m.bug)
+	return m.last
+}
+
+func (m *memoryServer) Held(testing.TB) int { return int(m.last.watches.Load()) }
+
+func (m *memoryServer) Backup(tb testing.TB) (restore func()) {
+	s := m.last
+	saved, _, _ := s.newest()
+	return func() {
+		s.mu.Lock()
+		s.history = s.history[:saved.revision]
+		s.mu.Unlock()
+		s.Drop(tb)
+	}
 }
 
 type held struct{ reached, let, done chan struct{} }
@@ -381,6 +407,9 @@ func (t *target) readStore(ctx context.Context) (change, error) {
 }
 
 func (t *target) Watch(ctx context.Context, report func(projector.Observation) error) error {
+	t.store.watches.Add(1)
+	defer t.store.watches.Add(-1)
+	defer t.leakIf("leaves a watch at its end")
 	last, drops, changed, err := t.reportState(report)
 	if err != nil {
 		return err
@@ -391,9 +420,13 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		_, dropped, next := t.store.newest()
+		now, dropped, next := t.store.newest()
 		changed = next
+		if now.revision < last.revision && t.hasBug("resumes at a lost revision") {
+			drops = dropped
+		}
 		if dropped != drops {
+			t.leakIf("leaves a watch at a reconnect")
 			if t.hasBug("does not reconnect") {
 				<-ctx.Done()
 				return context.Cause(ctx)
@@ -406,6 +439,12 @@ func (t *target) Watch(ctx context.Context, report func(projector.Observation) e
 		if last, err = t.reportChanges(last, report); err != nil {
 			return err
 		}
+	}
+}
+
+func (t *target) leakIf(bug string) {
+	if t.hasBug(bug) {
+		t.store.watches.Add(1)
 	}
 }
 
@@ -440,6 +479,9 @@ func (t *target) reportChanges(last change, report func(projector.Observation) e
 	for _, c := range changes {
 		if c.revision <= last.revision {
 			continue
+		}
+		if !c.exists {
+			t.leakIf("leaves a watch at a deletion")
 		}
 		same := maps.EqualFunc(c.entries, last.entries, func(a, b journal.LeaderInfo) bool { return a.Session == b.Session })
 		lowerFence := c.sequence < last.sequence && !t.hasBug("does not report a lower fence")

@@ -24,18 +24,25 @@ const (
 
 // Suite verifies that an implementation of [projector.Target] is safe to
 // publish leaders with: that it never replaces a newer leader by an older one,
-// reports failed writes truthfully, and preserves the data of other clients. An
-// adapter runs it against its backend:
+// reports failed writes truthfully, preserves the data of other clients, leaves
+// no watches behind, and recovers from a restore of the backend. An adapter runs it
+// against its backend:
 //
-//	conformance.Suite{New: newObject, Visible: storedFields}.Run(t)
+//	conformance.Suite{New: newObject, NewServer: startServer, Visible: storedFields}.Run(t)
 //
 // Each test drives a Target as the projector would, and uses an [Object] to
-// inspect and disturb the backend behind the Target's back. New and Visible are
-// required.
+// inspect and disturb the backend behind the Target's back. New, NewServer and
+// Visible are required.
 type Suite struct {
 	// New returns an object that does not exist in the backend yet, and
 	// that no other test uses.
 	New func(tb testing.TB) Object
+
+	// NewServer starts a backend that no other test uses.
+	NewServer func(tb testing.TB) Server
+
+	// Repeats is set if another run has tested the same adapter. It leaves out the tests that need NewServer.
+	Repeats bool
 
 	// Visible returns the part of a leader info that the layout can store.
 	// Sessions in the tests are UUIDs, and addresses are URLs.
@@ -43,6 +50,10 @@ type Suite struct {
 
 	// Unwatched is set if the target's Watch reports nothing.
 	Unwatched bool
+
+	// KeepsWatches is set if the client library can't withdraw a watch. Those of an ended
+	// Watch then stay in the backend until they fire, but must not add up.
+	KeepsWatches bool
 
 	// Owned is set if the target stores [projector.Document.Owner].
 	Owned bool
@@ -174,6 +185,9 @@ func (s Suite) Run(t *testing.T) {
 		for name, check := range all {
 			s.runCheck(t, name, check, s.interrupt)
 		}
+	}
+	if !s.Repeats {
+		t.Run("guest", s.runGuestChecks)
 	}
 }
 

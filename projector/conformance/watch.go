@@ -46,6 +46,7 @@ type watcher struct {
 	*fixture
 	observations chan projector.Observation
 	result       chan error // receives the return value of Watch
+	end          func()     // ends the watch, and may be called again
 	lastRevision uint64     // revision of the last checked observation
 }
 
@@ -72,10 +73,11 @@ func (f *fixture) watchWith(intercept func(projector.Observation)) *watcher {
 			return nil
 		})
 	}()
-	f.Cleanup(func() {
+	w.end = sync.OnceFunc(func() {
 		cancel()
 		require.ErrorIs(f, <-w.result, context.Canceled)
 	})
+	f.Cleanup(w.end)
 
 	first := w.next()
 	require.True(f, first.Gap, "the first observation is %+v", first)
