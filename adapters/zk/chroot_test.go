@@ -16,5 +16,6 @@ func TestConformanceWithChroot(t *testing.T) {
 		New:      func(tb testing.TB) conformance.Object { return s.newObject(tb, single.Servers(tb), longSessionTimeout) },
 		Visible:  s.visible,
 		Parallel: true,
+		Repeats:  true,
 	}.Run(t)
 }

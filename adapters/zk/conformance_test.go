@@ -32,11 +32,14 @@ func TestConformance(t *testing.T) {
 	for name, s := range layoutCases() {
 		t.Run(name, func(t *testing.T) {
 			conformance.Suite{
-				Rechecks: true,
-				New:      func(tb testing.TB) conformance.Object { return s.newObject(tb, single.Servers(tb), longSessionTimeout) },
-				Visible:  s.visible,
-				Parallel: true,
-				Owned:    true,
+				Rechecks:     true,
+				New:          func(tb testing.TB) conformance.Object { return s.newObject(tb, single.Servers(tb), longSessionTimeout) },
+				NewServer:    s.newServer,
+				Repeats:      name != "latch", // it needs the most watches
+				Visible:      s.visible,
+				Parallel:     true,
+				KeepsWatches: true,
+				Owned:        true,
 			}.Run(t)
 		})
 	}
@@ -125,6 +128,33 @@ func decodeJSON(tb testing.TB, data []byte, f fence) *journal.LeaderInfo {
 		return nil
 	}
 	return &e.LeaderInfo
+}
+
+// ownServer is a single ZooKeeper with the object that it has made last.
+type ownServer struct {
+	layout layoutCase
+	nodes  *testenv.ZooKeeperNodes
+	last   *object
+}
+
+func (s layoutCase) newServer(tb testing.TB) conformance.Server {
+	return &ownServer{layout: s, nodes: testenv.ZooKeeper(tb, "preAllocSize=64")}
+}
+
+func (s *ownServer) New(tb testing.TB) conformance.Object {
+	s.last = s.layout.newObject(tb, s.nodes.Servers(), sessionTimeout)
+	return s.last
+}
+
+func (s *ownServer) Held(tb testing.TB) int { return s.nodes.WatchCount(tb) + s.nodes.SessionCount(tb) }
+
+func (s *ownServer) Backup(tb testing.TB) (restore func()) {
+	restoreData := s.nodes.Backup(tb)
+	return func() {
+		restoreData()
+		// ZooKeeper refuses a client that has seen a later revision.
+		s.last.direct = connect(tb, s.nodes.Servers(), longSessionTimeout)
+	}
 }
 
 // object is one znode and its fence, behind a proxy for each server.

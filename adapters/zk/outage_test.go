@@ -70,7 +70,7 @@ func (c *cluster) each(run func(*testing.T, layoutCase)) func(*testing.T) {
 // connections of an object during each write.
 func (c *cluster) suite(interrupt func(testing.TB, *object)) func(*testing.T, layoutCase) {
 	return func(t *testing.T, s layoutCase) {
-		suite := conformance.Suite{Visible: s.visible, Parallel: true, New: func(tb testing.TB) conformance.Object {
+		suite := conformance.Suite{Repeats: true, Visible: s.visible, Parallel: true, New: func(tb testing.TB) conformance.Object {
 			o := s.newObject(tb, c.nodes.Servers(), longSessionTimeout)
 			if interrupt != nil {
 				o.drop = interrupt
@@ -96,7 +96,7 @@ func (c *cluster) suite(interrupt func(testing.TB, *object)) func(*testing.T, la
 // ready: ZooKeeper 3.8 may never respond on one that it has accepted earlier.
 func (c *cluster) runWithRestart(t *testing.T, s layoutCase) {
 	gate := testenv.NewTCPProxy(t, c.nodes.Addr(0))
-	suite := conformance.Suite{Visible: s.visible, New: func(tb testing.TB) conformance.Object {
+	suite := conformance.Suite{Repeats: true, Visible: s.visible, New: func(tb testing.TB) conformance.Object {
 		return s.newObject(tb, []string{gate.Addr()}, longSessionTimeout)
 	}}
 	suite.Amid = &conformance.Trouble{Once: true, Strike: func(tb testing.TB, objects []conformance.Object, write func()) {
@@ -117,7 +117,7 @@ func (c *cluster) runWithRestart(t *testing.T, s layoutCase) {
 // targets are connected to it.
 func (c *cluster) runWithoutServer(t *testing.T, s layoutCase, killed int) {
 	isLeader := killed == c.leader(t)
-	suite := conformance.Suite{Visible: s.visible, New: func(tb testing.TB) conformance.Object {
+	suite := conformance.Suite{Repeats: true, Visible: s.visible, New: func(tb testing.TB) conformance.Object {
 		o := s.newObject(tb, c.nodes.Servers(), longSessionTimeout)
 		for i, p := range o.proxies {
 			if i != killed && !isLeader {

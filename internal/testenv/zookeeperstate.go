@@ -12,7 +12,12 @@ import (
 )
 
 // WatchCount returns the number of watches that the first node holds for its clients.
-func (z *ZooKeeperNodes) WatchCount(tb testing.TB) int {
+func (z *ZooKeeperNodes) WatchCount(tb testing.TB) int { return z.gauge(tb, "zk_watch_count") }
+
+// SessionCount returns the number of sessions that have neither been closed nor expired.
+func (z *ZooKeeperNodes) SessionCount(tb testing.TB) int { return z.gauge(tb, "zk_global_sessions") }
+
+func (z *ZooKeeperNodes) gauge(tb testing.TB, name string) int {
 	tb.Helper()
 	conn, err := (&net.Dialer{}).DialContext(tb.Context(), "tcp", z.Addr(0))
 	require.NoError(tb, err)
@@ -22,7 +27,7 @@ func (z *ZooKeeperNodes) WatchCount(tb testing.TB) int {
 	answer, err := io.ReadAll(conn)
 	require.NoError(tb, err)
 
-	match := regexp.MustCompile(`zk_watch_count\s+(\d+)`).FindSubmatch(answer)
+	match := regexp.MustCompile(name + `\s+(\d+)`).FindSubmatch(answer)
 	require.NotNil(tb, match, "%s", answer)
 	count, err := strconv.Atoi(string(match[1]))
 	require.NoError(tb, err)
