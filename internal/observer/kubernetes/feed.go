@@ -53,6 +53,7 @@ type watchFeed struct {
 
 	revision            uint64 // as saved before the restart, or 0
 	hasInitialList      bool   // the tracker has received a list
+	hasGoneBack         bool   // the next list shows a backup
 	revisionAtReconnect uint64 // the server's revision when the feed reconnected
 	revisionAtRestart   uint64 // the server's revision when journald restarted
 
@@ -139,6 +140,7 @@ func (f *watchFeed) loadObjects(ctx context.Context) (uint64, error) {
 	f.watchHealth.listReceived(revision)
 
 	f.hasInitialList = true
+	f.hasGoneBack = false
 	f.revisionAtReconnect = 0
 	f.revisionAtRestart = 0
 	f.setBacklog(nil)

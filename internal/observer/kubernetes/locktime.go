@@ -31,6 +31,13 @@ func (l *lock) hasExpired(at time.Time) bool {
 	return !expires.IsZero() && expires.Before(at)
 }
 
+// statesExpiry is like hasExpired by the holder's own clock. It is for a version
+// from a backup, since renewedAt never falls below that of the version before.
+func (l *lock) statesExpiry(at time.Time) bool {
+	stated, ok := lockrecord.ParseTime(l.record.Renewed)
+	return ok && !l.expiresAt().IsZero() && stated.Add(l.record.Duration).Before(at)
+}
+
 // expiredBeforeWrite reports whether the lock had expired before its next
 // version was written.
 func (l *lock) expiredBeforeWrite(next *lockrecord.Record, written time.Time) bool {

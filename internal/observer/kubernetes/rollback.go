@@ -36,7 +36,7 @@ func (f *watchFeed) newestSince(ctx context.Context, revision uint64) (uint64, e
 	if err != nil {
 		return 0, fmt.Errorf("list %s: resourceVersion: %w", &f.query, err)
 	}
-	return newest, f.logRollback(ctx, listwatch.CheckReached(revision, newest))
+	return newest, f.noteRollback(ctx, listwatch.CheckReached(revision, newest))
 }
 
 // comparePast finds a server that has gone back and then passed the revision again. Its
@@ -61,12 +61,13 @@ func (f *watchFeed) comparePast(ctx context.Context, revision uint64) error {
 	if len(delivered) == 0 {
 		return nil
 	}
-	return f.logRollback(ctx, fmt.Errorf("%w, and has other locks at revision %d", listwatch.ErrWentBack, revision))
+	return f.noteRollback(ctx, fmt.Errorf("%w, and has other locks at revision %d", listwatch.ErrWentBack, revision))
 }
 
-// logRollback passes on an error, which may be nil.
-func (f *watchFeed) logRollback(ctx context.Context, err error) error {
+// noteRollback passes on an error, which may be nil.
+func (f *watchFeed) noteRollback(ctx context.Context, err error) error {
 	if err != nil {
+		f.hasGoneBack = true
 		f.source.logger.WarnContext(ctx, "the locks are read again", "objects", f.query.String(), "error", err)
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/view"
 )
 
 // backUp returns a function that takes the server back to its present state. Its watches end without an error.
@@ -73,6 +74,35 @@ func TestServerGoesBackInTime(t *testing.T) {
 			s.take("c")
 			s.requireState("leases/lock", "c leads")
 			require.Equal(s, []string{"grant a", "revoke a", "grant b", "revoke b", "grant a", "revoke a", "grant c"}, s.j.Terms())
+		})
+	}
+}
+
+func TestDeadHolderFromABackupDoesNotLead(t *testing.T) {
+	for name, restarts := range map[string]bool{"while it runs": false, "during a stop": true} {
+		play(t, name, func(s scene) {
+			stop := s.start()
+			s.hold(s.T, "a", 0)
+			restore := s.backUp()
+			s.write("lock", heldBy("", time.Now(), time.Now()))
+			s.hold(s.T, "b", 0)
+			if restarts {
+				stop()
+			}
+			restoredAt := time.Now()
+			if restore(); restarts {
+				s.start()
+			}
+			s.wait(3 * time.Second)
+			s.requireState("leases/lock", looksExpired)
+			s.wait(20 * time.Second)
+			require.Contains(s, s.j.State("default", "leases/lock"), "vacant")
+			s.j.Read(func(v *view.View) {
+				require.WithinDuration(s, restoredAt, v.Component("default", "leases/lock").LeaderlessSince, 15*time.Second, "b has led until then")
+			})
+			s.hold(s.T, "c", 0)
+			s.requireState("leases/lock", "c leads")
+			require.Equal(s, []string{"grant a", "revoke a", "grant b", "revoke b", "grant c"}, s.j.Terms())
 		})
 	}
 }

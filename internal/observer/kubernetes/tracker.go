@@ -216,7 +216,7 @@ func (t *lockTracker) applyVersion(
 	l *lock, o *kubewire.Object, next *lockrecord.Record, how deliveryMode,
 ) {
 	d := t.deliveryOf(o, how)
-	arrived := d.arrived
+	arrived, isFromBackup := d.arrived, l.feed.hasGoneBack || revisionOf(o) < l.revision
 	l.revision = revisionOf(o)
 	if l.isUnrenewedBy(next) {
 		// The lock was not renewed, but Flink's entries may have changed.
@@ -279,6 +279,10 @@ func (t *lockTracker) applyVersion(
 				l.reportedSessions[key] = leader.Session
 			}
 		}
+	case isFromBackup && l.statesExpiry(arrived):
+		l.isUndated = true // the renewals after the backup are lost
+		t.awaitRenewal(l)
+		return
 	case (how == currentList || !l.createdAt.IsZero()) && l.hasExpired(arrived):
 		t.awaitRenewal(l)
 		return
@@ -344,7 +348,7 @@ func (t *lockTracker) reconcile(f *watchFeed) {
 			}
 			continue
 		}
-		if l.unreadable || l.isHeldBack() {
+		if l.unreadable || l.maybeExpired || l.isHeldBack() {
 			continue
 		}
 
