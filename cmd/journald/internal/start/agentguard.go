@@ -30,7 +30,8 @@ func guardOwner(s *agent.LoadedConfig) string {
 
 func awaitGuards(ctx context.Context, logger *slog.Logger, s *agent.LoadedConfig) error {
 	return job.AwaitGuards(ctx, guardOwner(s), func() {
-		logger.Warn("waiting for the guard of an earlier agent of this name; if that agent still runs, stop it", "candidate", s.Candidate)
+		logger.Warn("waiting for the guard of an earlier agent of this name, which may take the timeouts of its hooks; "+
+			"if that agent still runs, stop it", "candidate", s.Candidate)
 	})
 }
 
@@ -62,9 +63,9 @@ func revoke(will []byte) (hasStopped bool) {
 		err = s.Options(nil, logger).OnRevoked(context.Background(), w.Notice)
 	}
 	if err != nil {
-		logger.Error("the agent was killed or is frozen, and onRevoked failed in its guard: the process may still lead", "error", err)
+		logger.Error("onRevoked failed in the agent's guard: the process may still lead", "error", err)
 		return false
 	}
-	logger.Warn("the agent was killed or is frozen, and its guard has called onRevoked")
+	logger.Warn("the agent was killed, is frozen or has left onGranted unfinished, and its guard has called onRevoked")
 	return true
 }
