@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,7 +20,7 @@ import (
 
 func TestValidateAsksTheRunningJournal(t *testing.T) {
 	const (
-		tooOld   = "first upgrade all instances to 0.8.0, and run `journald finish-upgrade`"
+		tooOld   = "first run `journald finish-upgrade` with 0.8.0 on all instances"
 		caughtUp = "[+] log: newest record 7, 104857600 of 1073741824 bytes\n[+] fold: at record 7"
 		valid    = "The configuration is valid"
 		today    = view.Version
@@ -31,19 +33,20 @@ func TestValidateAsksTheRunningJournal(t *testing.T) {
 		code           int
 		says           string
 	}{
-		"rules 10":            {caughtUp, "1", 15, nil, cli.ExitConflict, tooOld},
-		"with one's own NATS": {caughtUp, "3", 15, ownNATS, cli.ExitConflict, tooOld},
-		"0.5.0 has no copies": {caughtUp, "", 13, nil, cli.ExitConflict, tooOld},
-		"today's rules":       {caughtUp, "1", today, nil, 0, valid},
-		"a rollback":          {caughtUp, "1", today + 1, ownNATS, cli.ExitConflict, "so it would not start"},
-		"a cluster":           {caughtUp, "3", today, nil, cli.ExitConflict, "replicas can't be lowered from 3 to 1"},
-		"copies of one's own": {caughtUp, "3", today, ownNATS, 0, valid},
-		"a lower limit":       {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=256MiB"}, 0, valid},
-		"too low a limit":     {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, cli.ExitConflict, "nats.maxStore can't be lowered"},
-		"a lower maxBytes":    {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=512MiB"}, 0, "Warning: nats.maxBytes lowers the journal's limit from 1"},
-		"too low a maxBytes":  {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=120MiB"}, 0, "Warning: nats.maxBytes has no effect"},
-		"unknown copies":      {caughtUp, "", today, nil, 0, "Warning: not compared with the running journal: nats.replicas.\n"},
-		"a replay":            {"[-] fold: catching up, at record 7", "1", 14, nil, 0, "Warning: not compared with the running journal: the rules of this version.\n"},
+		"rules 10":              {caughtUp, "1", 15, nil, cli.ExitConflict, tooOld},
+		"with one's own NATS":   {caughtUp, "3", 15, ownNATS, cli.ExitConflict, tooOld},
+		"0.5.0 has no copies":   {caughtUp, "", 13, nil, cli.ExitConflict, tooOld},
+		"today's rules":         {caughtUp, "1", today, nil, 0, valid},
+		"a rollback":            {caughtUp, "1", today + 1, ownNATS, cli.ExitConflict, "so it would not start"},
+		"a cluster":             {caughtUp, "3", today, nil, cli.ExitConflict, "replicas can't be lowered from 3 to 1"},
+		"copies of one's own":   {caughtUp, "3", today, ownNATS, 0, valid},
+		"a lower limit":         {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=256MiB"}, 0, "Warning: nats.maxStore lowers the journal's limit from 1.0 GiB to 179.2 MiB."},
+		"too low a limit":       {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, cli.ExitConflict, "nats.maxStore can't be lowered"},
+		"a lower maxBytes":      {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=512MiB"}, 0, "Warning: nats.maxBytes lowers the journal's limit from 1"},
+		"too low a maxBytes":    {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_BYTES=120MiB"}, 0, "Warning: nats.maxBytes has no effect"},
+		"no room for snapshots": {caughtUp, "1", today, []string{"JOURNALD_NATS_MAX_STORE=1GiB", "JOURNALD_NATS_MAX_BYTES=1GiB"}, cli.ExitUsage, "does not fit"},
+		"unknown copies":        {caughtUp, "", today, nil, 0, "Warning: not compared with the running journal: nats.replicas.\n"},
+		"a replay":              {"[-] fold: catching up, at record 7", "1", 14, nil, 0, "Warning: not compared with the running journal: the rules of this version, what an upgrade changes.\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -68,13 +71,21 @@ func TestValidateUnderstandsThisServer(t *testing.T) {
 	for _, server := range [][]string{{s.url}, {"self", "--insecure", "--listen", ":" + port}} {
 		r := call(t.Context(), "", []string{"JOURNALD_NATS_MAX_STORE=128MiB"}, append([]string{"config", "validate", "--server"}, server...)...)
 		require.Zero(t, r.code, r.err)
-		require.NotContains(t, r.err, "Warning")
+		require.NotContains(t, r.err, "not compared")
 	}
+}
+
+func TestValidateReadsTheFileOfTheLastStart(t *testing.T) {
+	data, file := t.TempDir(), filepath.Join(t.TempDir(), "journald.yaml")
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	s := serve(t, "--data", data, "--config", file)
+	require.NoError(t, os.WriteFile(file, []byte("nats: {maxStore: 1KiB}"), 0o600))
+	requireExit(t, s.run("config", "validate", "--data", data, "--server", s.url), cli.ExitConflict, "nats.maxStore can't be lowered")
 }
 
 func TestValidateDoesNotBlockTheRepairOfAServerThatIsDown(t *testing.T) {
 	r := call(t.Context(), "", nil, "config", "validate", "--server", "self", "--listen", testenv.FreeAddresses(t, 1)[0], "--timeout", "300ms")
-	requireExit(t, r, 0, "Warning: not compared with the running journal: the rules of this version, nats.replicas.")
+	requireExit(t, r, 0, "Warning: not compared with the running journal: the rules of this version, what an upgrade changes, nats.replicas.")
 }
 
 func TestValidateRefusesAServerThatIsNoHTTPURL(t *testing.T) {

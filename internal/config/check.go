@@ -15,6 +15,7 @@ import (
 	"encoding/json/v2"
 
 	"github.com/leadership-journal/journald/internal/lib/errtext"
+	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/journal"
 	"github.com/leadership-journal/journald/policy"
 )
@@ -172,6 +173,9 @@ func (c *checker) nats() {
 		"needs auth.rules, which give the identities their roles")
 	if n.Embedded {
 		c.embedded(n)
+		if err := storesize.CheckFit(int64(n.MaxStore), int64(n.MaxBytes)); n.MaxStore != 0 && err != nil {
+			c.require("nats.maxBytes", false, "is too high, since "+err.Error())
+		}
 		return
 	}
 

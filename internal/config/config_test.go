@@ -72,7 +72,7 @@ func TestPrecedence(t *testing.T) {
 	e, err := config.Load(config.Sources{
 		File: name, Target: validateTarget, ZooKeeper: validateServers,
 		Env: []string{
-			"JOURNALD_LISTEN=127.0.0.1:2", "JOURNALD_NATS_MAX_BYTES=2GB", "JOURNALD_SERVICE_HOST=10.0.0.1", "PATH=/bin",
+			"JOURNALD_LISTEN=127.0.0.1:2", "JOURNALD_NATS_MAX_BYTES=1GB", "JOURNALD_SERVICE_HOST=10.0.0.1", "PATH=/bin",
 			"JOURNALD_DEFAULTS_POLICY_HEALTH_FAILURE_THRESHOLD=7", "JOURNALD_DEFAULTS_POLICY_ON_ERASE=alert", "JOURNALD_LOG_LEVEL=debug",
 		},
 		Flags: map[string]config.Flag{"listen": {Name: "listen", Value: "127.0.0.1:3"}, "kubernetes.context": {Name: "context", Value: "kind"}},
@@ -82,7 +82,7 @@ func TestPrecedence(t *testing.T) {
 	for key, want := range map[string][2]string{
 		"listen":                  {"127.0.0.1:3", "flag --listen"},
 		"data":                    {"/file", "file journald.yaml:2"},
-		"nats.maxBytes":           {"2GB", "environment JOURNALD_NATS_MAX_BYTES"},
+		"nats.maxBytes":           {"1GB", "environment JOURNALD_NATS_MAX_BYTES"},
 		"nats.maxStore":           {"2GiB", "file journald.yaml:5"},
 		"kubernetes.context":      {"kind", "flag --context"},
 		"kubernetes.kubeconfig":   {"", "default"},

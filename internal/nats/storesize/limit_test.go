@@ -16,6 +16,7 @@ func TestCheckLimit(t *testing.T) {
 	}{
 		"no setting":                {0, 0, 900 * mib, 1000 * mib, ""},
 		"only maxBytes":             {0, 10 * mib, 900 * mib, 1000 * mib, ""},
+		"a tiny limit":              {20 << 10, 0, 5 << 10, 7000 * mib, "set nats.maxStore to at least 2MiB"},
 		"the limit fits":            {1000 * mib, 0, 870 * mib, 875 * mib, ""},
 		"below 80 % of the share":   {1000 * mib, 0, 560*mib - 1, 7000 * mib, ""},
 		"at 80 % of the share":      {1000 * mib, 0, 560 * mib, 7000 * mib, "set nats.maxStore to at least 1002MiB"},

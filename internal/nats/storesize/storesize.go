@@ -25,8 +25,20 @@ func MinStore(journal int64) int64 {
 // DefaultJournal returns the size of a journal without nats.maxBytes: 70 % of the store.
 func DefaultJournal(store int64) int64 { return store / 10 * 7 }
 
-// CanShrink reports whether a journal of used bytes stays below 80 % of a limit, where the alert JournalFilling begins.
-func CanShrink(used, limit int64) bool { return used < limit/5*4 }
+// CheckFit returns an error if a store has no room for the snapshots beside a journal of maxBytes.
+func CheckFit(maxStore, maxBytes int64) error {
+	if largest := MaxJournal(maxStore); maxBytes > largest {
+		return fmt.Errorf("nats.maxBytes of %d does not fit into nats.maxStore of %d beside the snapshots: "+
+			"set nats.maxBytes to at most %d, or nats.maxStore to at least %d", maxBytes, maxStore, largest, MinStore(maxBytes))
+	}
+	return nil
+}
+
+const mib = 1 << 20
+
+// CanShrink reports whether a journal of used bytes stays below 80 % of a limit, where the alert JournalFilling
+// begins. Below 1 MiB, the rest might not hold the records of one start.
+func CanShrink(used, limit int64) bool { return limit >= mib && used < limit/5*4 }
 
 // CheckLimit returns the error with which an embedded server refuses a lower nats.maxStore. Its journal has used bytes, and may
 // so far grow to limit. maxStore and maxBytes are 0 if they are not set. A lower maxBytes alone never keeps a server from starting.
@@ -39,12 +51,12 @@ func CheckLimit(maxStore, maxBytes, used, limit int64) error {
 		return nil
 	}
 
-	const mib = 1 << 20
 	need := used/4*5 + mib
 	remedy := fmt.Sprintf("nats.maxStore to at least %dMiB", need/7*10/mib+1)
 	if maxBytes != 0 {
 		remedy = fmt.Sprintf("nats.maxBytes to at least %dMiB and nats.maxStore to at least %dMiB", need/mib+1, MinStore(need+mib)/mib+1)
 	}
-	return fmt.Errorf("nats.maxStore can't be lowered to %d bytes: the journal has %d bytes, and must stay below 80 %% of its share of %d; "+
+	return fmt.Errorf("nats.maxStore can't be lowered to %d bytes: the journal has %d bytes, and must stay below 80 %% of a share of 1MiB or more, "+
+		"which would be %d; "+
 		"set %s", maxStore, used, share, remedy)
 }

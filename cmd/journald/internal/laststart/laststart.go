@@ -1,4 +1,5 @@
-package start
+// Package laststart keeps notes on the last start of a server, by which a slip at the next one is noticed or mended.
+package laststart
 
 import (
 	"context"
@@ -18,9 +19,9 @@ import (
 	"github.com/leadership-journal/journald/internal/nats/datadir"
 )
 
-// addressNotes are in the user's home, so they outlast a data directory. There is one for each
+// AddressNotes are in the user's home, so they outlast a data directory. There is one for each
 // port that was served. It shows that a new journal has a predecessor, and where ./data was.
-type addressNotes struct {
+type AddressNotes struct {
 	dir    string // empty without a home
 	config *config.Effective
 }
@@ -33,7 +34,7 @@ type addressNote struct {
 	Config configNote `json:"config,omitzero"` // for a data directory that is lost with its own note
 }
 
-func notesOf(p *cli.Process, c *config.Effective) addressNotes {
+func NotesOf(p *cli.Process, c *config.Effective) AddressNotes {
 	state := cli.FirstNonEmpty(p.Env("XDG_STATE_HOME"), p.Env("LOCALAPPDATA"))
 	if home := p.Env("HOME"); state == "" && isDirectory(home) {
 		state = filepath.Join(home, ".local", "state")
@@ -41,22 +42,22 @@ func notesOf(p *cli.Process, c *config.Effective) addressNotes {
 	// A note inside the data directory would be lost with it.
 	const separator = string(filepath.Separator)
 	if !filepath.IsAbs(state) || strings.HasPrefix(state+separator, absolute(c.Data)+separator) {
-		return addressNotes{config: c}
+		return AddressNotes{config: c}
 	}
-	return addressNotes{dir: filepath.Join(state, "journald"), config: c}
+	return AddressNotes{dir: filepath.Join(state, "journald"), config: c}
 }
 
-func (n addressNotes) path(address string) string {
+func (n AddressNotes) path(address string) string {
 	_, port, _ := net.SplitHostPort(address) // that of a listener
 	return filepath.Join(n.dir, "port-"+port+".json")
 }
 
 // hasAnyPort reports whether the system chooses the port, so that no client of an earlier start knows it.
-func (n addressNotes) hasAnyPort() bool { return strings.HasSuffix(n.config.Listen, ":0") }
+func (n AddressNotes) hasAnyPort() bool { return strings.HasSuffix(n.config.Listen, ":0") }
 
-// mayHavePredecessor is [node.Config.MayHavePredecessor]. A missing note rules one out only if a note
+// MayHavePredecessor is [node.Config.MayHavePredecessor]. A missing note rules one out only if a note
 // could have been written, and no journal on another machine can have had the same clients.
-func (n addressNotes) mayHavePredecessor(address string) (bool, error) {
+func (n AddressNotes) MayHavePredecessor(address string) (bool, error) {
 	if n.hasAnyPort() || n.dir == "" {
 		return !n.hasAnyPort() || !n.config.IsOnLoopback(), nil
 	}
@@ -74,13 +75,13 @@ func (n addressNotes) mayHavePredecessor(address string) (bool, error) {
 }
 
 // wouldLeave reports whether this start would create ./data, although that of the last start has a journal.
-func (n addressNotes) wouldLeave(lastData string) bool {
+func (n AddressNotes) wouldLeave(lastData string) bool {
 	c := n.config
 	return c.IsDefault("data") && c.NATS.Embedded && lastData != "" && hasJournal(lastData) && !hasJournal(c.Data)
 }
 
-// write notes this start. Without a home that takes notes, each new journal assumes a predecessor, so that is no error.
-func (n addressNotes) write(address string, sources config.Sources) error {
+// Write notes this start. Without a home that takes notes, each new journal assumes a predecessor, so that is no error.
+func (n AddressNotes) Write(address string, sources config.Sources) error {
 	if n.hasAnyPort() || n.dir == "" || !isWritable(n.dir) {
 		return nil
 	}
@@ -92,7 +93,7 @@ func (n addressNotes) write(address string, sources config.Sources) error {
 }
 
 // configOfLostData returns the configuration of the last start at this address, if that had this data directory and the journal is gone.
-func (n addressNotes) configOfLostData() configNote {
+func (n AddressNotes) configOfLostData() configNote {
 	var last addressNote
 	if n.dir == "" || hasJournal(n.config.Data) {
 		return configNote{}
@@ -120,15 +121,15 @@ func configNoteOf(sources config.Sources, c *config.Effective) configNote {
 	return configNote{File: absolute(sources.File), Data: absolute(c.Data), HasIdentities: c.HasIdentities(), HasArchive: c.Archive.IsOn()}
 }
 
-func noteConfigFile(sources config.Sources, c *config.Effective) error {
+func NoteConfigFile(sources config.Sources, c *config.Effective) error {
 	if sources.File == "" || !isDirectory(c.Data) {
 		return nil
 	}
 	return writeNote(filepath.Join(c.Data, configNoteFile), configNoteOf(sources, c))
 }
 
-// loadAsBefore loads the configuration. If the sources name no file, it adds that of the data directory's last start.
-func loadAsBefore(ctx context.Context, p *cli.Process, sources config.Sources) (config.Sources, *config.Effective, error) {
+// Load loads the configuration. If the sources name no file, it adds that of the data directory's last start.
+func Load(ctx context.Context, p *cli.Process, sources config.Sources) (config.Sources, *config.Effective, error) {
 	var last configNote
 	if sources.File == "" {
 		data := config.DataDirectory(sources)
@@ -139,7 +140,7 @@ func loadAsBefore(ctx context.Context, p *cli.Process, sources config.Sources) (
 	}
 	c, err := config.Load(sources)
 	if err == nil && sources.File == "" && last.File == "" {
-		if last = notesOf(p, c).configOfLostData(); last.File != "" {
+		if last = NotesOf(p, c).configOfLostData(); last.File != "" {
 			sources.File = last.File
 			c, err = config.Load(sources)
 		}

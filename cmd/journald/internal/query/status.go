@@ -236,20 +236,12 @@ func sizeText(s *api.Size) string {
 	if s == nil {
 		return notKnown
 	}
-	text := cli.RecordsUpTo(s.Sequence) + ", " + formatBytes(s.Bytes)
+	text := cli.RecordsUpTo(s.Sequence) + ", " + cli.FormatBytes(s.Bytes)
 	if s.MaxBytes > 0 {
-		text += fmt.Sprintf(" of %s (%d %%), %s free", formatBytes(s.MaxBytes),
-			s.Bytes*100/s.MaxBytes, formatBytes(s.MaxBytes-min(s.Bytes, s.MaxBytes)))
+		text += fmt.Sprintf(" of %s (%d %%), %s free", cli.FormatBytes(s.MaxBytes),
+			s.Bytes*100/s.MaxBytes, cli.FormatBytes(s.MaxBytes-min(s.Bytes, s.MaxBytes)))
 	}
 	return text
-}
-
-func formatBytes(n uint64) string {
-	size, units := float64(n)/1024, []string{"KiB", "MiB", "GiB", "TiB"}
-	for size >= 1024 && len(units) > 1 {
-		size, units = size/1024, units[1:]
-	}
-	return fmt.Sprintf("%.1f %s", size, units[0])
 }
 
 // archiveText returns the lines of `journald status` about the archive.

@@ -1,12 +1,14 @@
 package setup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/laststart"
 	"github.com/leadership-journal/journald/internal/config"
 )
 
@@ -76,14 +78,15 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 		Short: "Check a configuration, or an upgrade to this version",
 		Long: "List all problems of a configuration. With the flag --server, also check whether this program can take\n" +
 			"the place of the running server, and name what an upgrade changes for this installation. --server takes\n" +
-			"journald's HTTP URL, or self for the address in the configuration.\n\n" +
+			"journald's HTTP URL, or self for the address in the configuration. JOURNALD_SERVER does not replace it.\n" +
+			"Without a file it reads the one of the last start, as serve does.\n\n" +
 			"It exits with 5 if the program would not start or would harm the journal: the journal's rules are too\n" +
 			"new or too old, or nats.replicas or nats.maxStore is too low. All else is a warning, also a server that\n" +
 			"does not answer within --timeout. Only the check of the targets needs an identity that may read them.",
 		Example: "  journald config validate journald.yaml\n  journald config validate journald.yaml --server https://journald.example:8086",
 		Args:    fileArgument(&file),
 		RunE: func(c *cobra.Command, _ []string) error {
-			effective, err := config.Load(p.ConfigSources(c, file))
+			effective, err := loadAsServeWould(c.Context(), p, p.ConfigSources(c, file))
 			if err != nil {
 				return err
 			}
@@ -109,6 +112,15 @@ func newConfigValidate(p *cli.Process, remote *cli.Remote) *cobra.Command {
 	}
 	cli.AddConfigFlags(c, &file)
 	return c
+}
+
+// loadAsServeWould takes the file of the last start if the sources name none.
+func loadAsServeWould(ctx context.Context, p *cli.Process, sources config.Sources) (*config.Effective, error) {
+	if sources.File != "" {
+		return config.Load(sources)
+	}
+	_, effective, err := laststart.Load(ctx, p, sources)
+	return effective, err
 }
 
 // fileArgument returns an argument validator that accepts the configuration

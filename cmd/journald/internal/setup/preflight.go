@@ -8,7 +8,6 @@ import (
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
 	"github.com/leadership-journal/journald/internal/config"
-	"github.com/leadership-journal/journald/internal/lib/size"
 	"github.com/leadership-journal/journald/internal/lib/upgrade"
 	"github.com/leadership-journal/journald/internal/nats/storesize"
 	"github.com/leadership-journal/journald/view"
@@ -33,8 +32,8 @@ func checkRunningJournal(ctx context.Context, remote *cli.Remote, settings *conf
 		unchecked := strings.Join(running.unchecked(&settings.NATS), ", ")
 		warnings = append(warnings, fmt.Sprintf("not compared with the running journal: %s.\n%v", unchecked, unanswered))
 	}
-	if limit := int64(settings.NATS.MaxBytes); limit != 0 && limit < running.maxBytes {
-		warnings = append(warnings, running.describeLowerLimit(limit))
+	if warning := running.describeLowerLimit(&settings.NATS); warning != "" {
+		warnings = append(warnings, warning)
 	}
 	if running.rules != 0 && running.rules < view.Rules {
 		remote.Server = running.server
@@ -50,7 +49,7 @@ func (j *runningJournal) checkRules() error {
 			"keep the version that runs, since a finished upgrade can't be taken back", upgrade.Describe(j.rules), view.Rules)
 	case j.rules != 0 && j.rules < upgrade.Oldest:
 		return fmt.Errorf("the running journal follows older rules than those of %s. This version would change them at once, without "+
-			"waiting for older instances and clients, and with no way back: first upgrade all instances to %[1]s, and run %s",
+			"waiting for older instances and clients, and with no way back: first run %[2]s with %[1]s on all instances",
 			upgrade.Needs(upgrade.Oldest), upgrade.Command)
 	}
 	return nil
@@ -67,18 +66,25 @@ func (j *runningJournal) checkStorage(nats *config.NATS) error {
 	return storesize.CheckLimit(int64(nats.MaxStore), int64(nats.MaxBytes), j.bytes, j.maxBytes)
 }
 
-// describeLowerLimit is for a nats.maxBytes that the last release has ignored, or for a stream that was enlarged by hand.
-func (j *runningJournal) describeLowerLimit(limit int64) string {
-	if storesize.CanShrink(j.bytes, limit) {
-		return fmt.Sprintf("nats.maxBytes lowers the journal's limit from %s to %s.", size.Bytes(j.maxBytes), size.Bytes(limit))
+// describeLowerLimit returns "" unless the settings are below the journal's present limit.
+func (j *runningJournal) describeLowerLimit(nats *config.NATS) string {
+	key, limit := "nats.maxBytes", int64(nats.MaxBytes)
+	if limit == 0 && j.maxBytes > storesize.MaxJournal(int64(nats.MaxStore)) {
+		key, limit = "nats.maxStore", storesize.DefaultJournal(int64(nats.MaxStore))
 	}
-	return fmt.Sprintf("nats.maxBytes has no effect, since the journal's %s would fill 80 %% of it.", size.Bytes(j.bytes))
+	switch {
+	case limit == 0, limit >= j.maxBytes:
+		return ""
+	case storesize.CanShrink(j.bytes, limit):
+		return fmt.Sprintf("%s lowers the journal's limit from %s to %s.", key, cli.FormatBytes(j.maxBytes), cli.FormatBytes(limit))
+	}
+	return fmt.Sprintf("%s has no effect, since it leaves too little room beyond the journal's %s.", key, cli.FormatBytes(j.bytes))
 }
 
 // unchecked names the checks that apply, and for which no server has told enough.
 func (j *runningJournal) unchecked(nats *config.NATS) (names []string) {
 	if j.rules == 0 {
-		names = append(names, "the rules of this version")
+		names = append(names, "the rules of this version", "what an upgrade changes")
 	}
 	if nats.Embedded && j.copies == 0 {
 		names = append(names, "nats.replicas")

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func awaitJournal(ctx context.Context, servers []string, timeout time.Duration, 
 			failures[i] = fmt.Errorf("%s does not tell the number of copies", redact.URLs(server))
 		}
 	}
-	return known, errors.Join(errors.Join(failures...), context.Cause(ctx))
+	return known, cmp.Or(errors.Join(failures...), context.Cause(ctx))
 }
 
 // Every release prints these lines of /readyz?verbose, and the next one reads them.
@@ -99,8 +100,12 @@ func (j *runningJournal) read(ctx context.Context, client *http.Client, server s
 		j.maxBytes, _ = strconv.ParseInt(string(size[2]), 10, 64)
 	}
 	hash := currentView.FindSubmatch(checks)
-	if hash == nil {
-		return fmt.Errorf("%s answers %s, without a current view", request.URL.Redacted(), response.Status)
+	switch {
+	case hash != nil:
+	case response.StatusCode/100 == 4:
+		return fmt.Errorf("%s answers %s: check the path, and whether it needs https://", request.URL.Redacted(), response.Status)
+	default:
+		return fmt.Errorf("%s answers %s, and has not caught up with its journal", request.URL.Redacted(), response.Status)
 	}
 	j.server, j.rules = server, view.RulesOfHash(string(hash[1]))
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/leadership-journal/journald/cmd/journald/internal/cli"
+	"github.com/leadership-journal/journald/cmd/journald/internal/laststart"
 	"github.com/leadership-journal/journald/internal/config"
 	"github.com/leadership-journal/journald/internal/lib/redact"
 	"github.com/leadership-journal/journald/internal/lib/shell"
@@ -54,7 +55,7 @@ const reopenWait = time.Second
 // cluster, or the NATS client has closed its connection.
 func serve(ctx context.Context, p *cli.Process, sources config.Sources) error {
 	for awaitsNATS := false; ; {
-		sources, effective, err := loadAsBefore(ctx, p, sources)
+		sources, effective, err := laststart.Load(ctx, p, sources)
 		if err != nil {
 			return err
 		}
@@ -80,10 +81,10 @@ func runServer(ctx context.Context, p *cli.Process, sources config.Sources, effe
 	c.Logger = p.NewLogger(effective.Log, c.Level)
 	c.WithoutFile = sources.File == ""
 	c.Version, c.Revision = p.Version, p.Revision
-	notes := notesOf(p, effective)
-	c.MayHavePredecessor = notes.mayHavePredecessor
+	notes := laststart.NotesOf(p, effective)
+	c.MayHavePredecessor = notes.MayHavePredecessor
 	c.Ready = func(n *node.Node) {
-		if err := errors.Join(notes.write(n.Address(), sources), noteConfigFile(sources, effective)); err != nil {
+		if err := errors.Join(notes.Write(n.Address(), sources), laststart.NoteConfigFile(sources, effective)); err != nil {
 			c.Logger.WarnContext(ctx, "a slip at the next start may go unnoticed", "error", err)
 		}
 		printWelcome(ctx, p, n, effective, c.Logger)
