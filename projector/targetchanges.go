@@ -15,6 +15,7 @@ import (
 type groupSetup struct {
 	policy  policy.Policy
 	targets map[string]journal.Target
+	latches []sharedLatch
 }
 
 // setupBefore returns the setup of a record's group, or nil if the record is no policy.
@@ -24,7 +25,7 @@ func (c *Core) setupBefore(r *journal.Record) *groupSetup {
 	}
 	setup := &groupSetup{targets: map[string]journal.Target{}}
 	if g := c.view.Group(r.Event.Group); g != nil {
-		setup.policy = g.Policy
+		setup.policy, setup.latches = g.Policy, sharedLatchesOf(g)
 		for _, spec := range g.Targets {
 			setup.targets[spec.Name] = spec
 		}
@@ -32,8 +33,10 @@ func (c *Core) setupBefore(r *journal.Record) *groupSetup {
 	return setup
 }
 
-// noteTargetChanges updates describedBy after a policy record. It reports whether the record has changed only the list of targets.
+// noteTargetChanges updates describedBy and leftLatches after a policy record.
+// It reports whether the record has changed only the list of targets.
 func (c *Core) noteTargetChanges(g *view.Group, before *groupSetup) (isOnlyTargets bool) {
+	c.noteLeftLatches(g, before.latches)
 	hasSamePolicy := reflect.DeepEqual(before.policy, g.Policy)
 	hasOtherTargets := len(before.targets) != len(g.Targets)
 	for _, spec := range g.Targets {

@@ -101,7 +101,8 @@ func namesLeader(id string, leader *journal.LeaderInfo) bool {
 // holdBack keeps journald's latch node up to date, and fails all the same, so that somebody is paged.
 func (o *object) holdBack(ctx context.Context, s *session, st *pathState, doc *projector.Document) (projector.Receipt, error) {
 	refusal := permanentError(fmt.Errorf("the participant %.100q waits behind journald's znode, and would lead beside the elected "+
-		"leader without it: stop that replica, or if it is the leader, make its name its id in the latch", st.participants[0].data))
+		"leader without it: if the latch is another service's, correct the target's path; otherwise stop that replica, "+
+		"or if it is the leader, make its name its id in the latch", st.participants[0].data))
 	if doc.Entries[o.component].Leader == nil { // a withdrawal would delete the node
 		return projector.Receipt{Revision: st.revision}, refusal
 	}
@@ -147,6 +148,29 @@ func (o *object) makeWay(ctx context.Context, s *session, st *pathState, doc *pr
 		return fmt.Errorf("%w; mark the path in %s: %w", errLiveElection, o.claimNodePath, err)
 	}
 	return nil
+}
+
+// Leave implements [projector.Leaver].
+func (t *target) Leave(ctx context.Context, doc *projector.Document) error {
+	s, err := t.client.session(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.suspendReadBatching()()
+	if err := s.syncWithLeader(ctx); err != nil {
+		return err
+	}
+	o := newObject(t, doc.Component)
+	st, err := o.readPathState(ctx, s, doc)
+	if err != nil {
+		return err
+	}
+	if isOurs := doc.Admit(st.fence.Owner, 0) == nil && o.checkClaim(st.claim) == nil; !isOurs {
+		return nil
+	}
+	unmarked := *doc
+	unmarked.Managed = true // a path that is no target needs no mark
+	return o.makeWay(ctx, s, st, &unmarked)
 }
 
 // marking returns the transaction that replaces the fence and the claim by the mark.

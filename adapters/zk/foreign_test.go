@@ -167,6 +167,28 @@ func TestManagedGroupHoldsAParticipantBack(t *testing.T) {
 	require.True(t, w.push(target, overlord(10, "http://c")).Wrote, "no mark is left")
 }
 
+func TestLeaveDeletesOnlyTheOwnLatchNode(t *testing.T) {
+	w := newWorkspace(t)
+	w.push(w.latchTarget(), overlord(7, "http://a", led))
+	participant := w.join("theirs")
+	w.requireRefused(w.latchTarget(), overlord(7, "http://a", led), "correct the target's path")
+	leave := func(owner string, recheck error) error {
+		return w.latchTarget().(projector.Leaver).Leave(t.Context(), &projector.Document{
+			Group: "g", Component: "overlord", Owner: owner, Recheck: func(context.Context) error { return recheck },
+		})
+	}
+
+	takenOver := errors.New("taken over")
+	require.NoError(t, leave("green", nil))
+	require.ErrorIs(t, leave("blue", takenOver), takenOver)
+	require.True(t, w.exists(w.ownLatchNode()))
+
+	require.NoError(t, leave("blue", nil))
+	require.False(t, w.exists(w.ownLatchNode()))
+	require.True(t, w.exists(participant))
+	require.NoError(t, leave("blue", nil), "a repetition")
+}
+
 func TestManagedLeaderGetsItsOwnLatch(t *testing.T) {
 	for _, id := range []string{"jm-1", "http://a:80", "a:80"} {
 		w := newWorkspace(t)

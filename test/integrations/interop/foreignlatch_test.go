@@ -205,6 +205,21 @@ func TestMoveToManagedAndBack(t *testing.T) {
 	s.awaitRefusal(isLive)
 }
 
+func TestCorrectedPathOfAManagedGroup(t *testing.T) {
+	s := newSharedLatch(t, managed, "")
+	s.serve(&bin)
+	s.candidate("a")
+	s.awaitOwnNode("http://a")
+	theirs := s.replica("theirs")
+	s.awaitRefusal("correct the target's path")
+
+	s.latch += "-right"
+	s.reload(managed, "")
+	theirs.awaitLead("theirs")
+	s.awaitOwnNode("http://a")
+	s.awaitNoRefusal()
+}
+
 func TestLatchOfTheLastRelease(t *testing.T) {
 	last := journald.LastRelease(t).Program()
 	s := newSharedLatch(t, external, "")
