@@ -40,6 +40,9 @@ type keyFormat interface {
 	// decode returns the leader in a value, or nil if the value is invalid.
 	// Flink also ignores invalid values.
 	decode(value string) *journal.LeaderInfo
+
+	// recognizes reports whether a value has a leader, and nothing else.
+	recognizes(value string) bool
 }
 
 // dataOf returns the data of a ConfigMap without copying it, or nil.
@@ -127,6 +130,8 @@ func (flinkFormat) decode(value string) *journal.LeaderInfo {
 	return lockrecord.ParseFlinkLeader(value)
 }
 
+func (f flinkFormat) recognizes(value string) bool { return f.decode(value) != nil }
+
 // jsonFormat stores the leader info of a component as JSON, with the
 // component's name as the key.
 type jsonFormat struct{}
@@ -146,3 +151,5 @@ func (jsonFormat) encode(leader *journal.LeaderInfo) (string, error) {
 func (jsonFormat) decode(value string) *journal.LeaderInfo {
 	return leaderjson.Decode([]byte(value))
 }
+
+func (jsonFormat) recognizes(value string) bool { return leaderjson.IsOnlyLeader([]byte(value)) }

@@ -13,7 +13,7 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-const settings = "pool = 5\n"
+const settings = `{"address":"10.0.0.5","port":5432,"pool":3}`
 
 func TestForeignTextInACommonObject(t *testing.T) {
 	for prefix, spec := range map[string]func(*workspace) journal.Target{
@@ -40,7 +40,7 @@ func TestForeignTextInACommonObject(t *testing.T) {
 
 func TestForeignTextInAComponentsOwnObject(t *testing.T) {
 	w := newWorkspace(t)
-	w.create(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "db"}, Data: map[string]string{"db": settings}})
+	w.create(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "db"}, Data: map[string]string{"db": "pool = 5\n"}})
 	spec := w.json()
 	spec.Object = "{component}"
 	target, doc := connect(t, w.config, spec), singleDocument("db", 7, leader(session1, "a"))

@@ -170,7 +170,7 @@ func (p *plan) checkText(component string) error {
 		return nil
 	}
 	text, _ := dataOf(p.base.whole)[l.key(component)].(string)
-	if err := p.doc.CheckText(component, text); err != nil && l.decode(text) == nil {
+	if err := p.doc.CheckText(component, text); err != nil && !l.recognizes(text) {
 		return fmt.Errorf("%s, key %s: %w", &p.object.resource, l.key(component), err)
 	}
 	return nil

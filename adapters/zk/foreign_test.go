@@ -227,7 +227,7 @@ func TestForeignTextStays(t *testing.T) {
 	for layout, entry := range map[string]string{zk.JSON: "/overlord", zk.Flink: "/overlord/connection_info"} {
 		for _, allow := range []func(*projector.Document){lifts, wasWritten} {
 			w := newWorkspace(t)
-			target, settings := w.target(layout, "/{component}"), `{"pool": 5}`
+			target, settings := w.target(layout, "/{component}"), `{"address": "10.0.0.5", "pool": 5}`
 			w.create(w.base+entry, settings, 0)
 			w.requireRefused(target, overlord(6, "", withdrawn), "text that is no leader")
 			w.requireRefused(target, overlord(7, "http://a", managed), "text that is no leader")

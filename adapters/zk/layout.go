@@ -48,7 +48,7 @@ type layout interface {
 	// parameter f is the fence that was written together with the node.
 	decode(n *node, f *fence) *journal.LeaderInfo
 
-	// recognizes reports whether a node has a leader, or other data that encode returns.
+	// recognizes reports whether a node has nothing but a leader, or other data that encode returns.
 	recognizes(n *node) bool
 }
 
@@ -159,12 +159,12 @@ func (jsonLayout) decode(n *node, _ *fence) *journal.LeaderInfo {
 	return leaderjson.Decode(n.data)
 }
 
-func (l jsonLayout) recognizes(n *node) bool {
+func (jsonLayout) recognizes(n *node) bool {
 	var members map[string]uint64
 	if json.Unmarshal(n.data, &members) == nil && slices.Equal(slices.Collect(maps.Keys(members)), []string{"sequence"}) {
 		return true
 	}
-	return l.decode(n, nil) != nil
+	return leaderjson.IsOnlyLeader(n.data, "sequence")
 }
 
 // matchesNode reports whether n, which is nil for a missing node, needs no

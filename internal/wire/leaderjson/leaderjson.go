@@ -5,6 +5,7 @@ package leaderjson
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/leadership-journal/journald/journal"
 )
@@ -25,4 +26,17 @@ func Decode(text []byte) *journal.LeaderInfo {
 		return nil
 	}
 	return leader
+}
+
+// IsOnlyLeader reports whether a text has a leader, and no members other than a leader's and the given
+// ones. Another program's settings may well have an address, so [Decode] can't tell whose text it is.
+func IsOnlyLeader(text []byte, others ...string) bool {
+	var members map[string]json.RawMessage
+	if json.Unmarshal(text, &members) != nil {
+		return false
+	}
+	for _, name := range slices.Concat([]string{"session", "candidate", "address", "properties"}, others) {
+		delete(members, name)
+	}
+	return len(members) == 0 && Decode(text) != nil
 }

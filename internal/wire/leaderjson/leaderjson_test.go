@@ -29,3 +29,19 @@ func TestDecode(t *testing.T) {
 		require.Equal(t, want, leaderjson.Decode([]byte(text)), text)
 	}
 }
+
+func TestIsOnlyLeader(t *testing.T) {
+	for text, want := range map[string]bool{
+		`{"session":"s1","candidate":"a","address":"http://a","properties":{"zone":"z"}}`: true,
+
+		`{"address":"http://a"}`:                      true,
+		`{"address":"10.0.0.5","port":5432,"pool":3}`: false,
+		`{"Address":"10.0.0.5"}`:                      false,
+		`{"sequence":7,"session":"s1"}`:               false,
+		`{"candidate":"a"}`:                           false,
+		`null`:                                        false,
+	} {
+		require.Equal(t, want, leaderjson.IsOnlyLeader([]byte(text)), text)
+	}
+	require.True(t, leaderjson.IsOnlyLeader([]byte(`{"sequence":7,"session":"s1"}`), "sequence"))
+}
