@@ -55,8 +55,9 @@ func Because(reason string) string {
 }
 
 var (
-	// holderID matches the ids of client-go's electors: a pod or host, and a UUID.
-	holderID = regexp.MustCompile(`([0-9A-Za-z.-]+)(_[0-9a-f]{4})[0-9a-f]{4}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`)
+	// holderID matches the ids of client-go's electors: a pod or host, and a UUID. It also matches
+	// a whole path or the rest of a URL, without submatches, since a shortened one would name nothing.
+	holderID = regexp.MustCompile(`\B/\S*|([0-9A-Za-z.-]+)(_[0-9a-f]{4})[0-9a-f]{4}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b`)
 	utcTime  = regexp.MustCompile(`\b(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)Z`)
 )
 
@@ -66,7 +67,16 @@ func ShortID(text string) string {
 	if !strings.Contains(text, "_") {
 		return text
 	}
-	return holderID.ReplaceAllString(text, "$1$2")
+	return replaceHolders(text, func(id string) string { return holderID.ReplaceAllString(id, "$1$2") })
+}
+
+func replaceHolders(text string, replace func(id string) string) string {
+	return holderID.ReplaceAllStringFunc(text, func(match string) string {
+		if strings.HasPrefix(match, "/") {
+			return match
+		}
+		return replace(match)
+	})
 }
 
 // ShortenIDs names the holders in texts that are read together by their pod or host.
@@ -83,7 +93,7 @@ func ShortenIDs(texts []string) (short []string) {
 		}
 	}
 	for _, text := range texts {
-		short = append(short, holderID.ReplaceAllStringFunc(text, func(id string) string {
+		short = append(short, replaceHolders(text, func(id string) string {
 			if host, _, _ := strings.Cut(id, "_"); !isShared[host] {
 				return host
 			}
