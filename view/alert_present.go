@@ -34,12 +34,27 @@ func (g *Group) OpenAlerts(c *Component, now time.Time, live Liveness) []Alert {
 		}
 		// Older journals lack the facts for another text, and their alerts have ended with their first cause.
 		if g.has(feature.WantedLeaders) {
-			present := &journal.Alert{Name: a.Name, Reason: cmp.Or(d.presentReason(a.Name), a.Reason)}
+			present := &journal.Alert{Name: a.Name, Reason: cmp.Or(d.presentReason(a.Name), d.waitingReason(a))}
 			eventtext.FitAll(present)
 			a.Reason = present.Reason
 		}
 	}
 	return alerts
+}
+
+// waitingReason returns the text of an alert that is only waiting for its end.
+func (d *decider) waitingReason(a *Alert) string {
+	if a.Name != alertTargetFailing {
+		return a.Reason
+	}
+	for i := range d.group.Targets {
+		name := d.group.Targets[i].Name
+		if t := d.component.Targets[name]; t != nil && t.State == InSync && d.isFoughtOver(t) {
+			return name + " is in sync now, but others have kept changing it; unless they go on, the alert ends within a minute. " +
+				"It began with: " + a.Reason
+		}
+	}
+	return a.Reason
 }
 
 // presentReason returns the reason with which an alert would be raised now, or "" if it is only waiting for its end.

@@ -186,6 +186,11 @@ func (f *recordApplier) compareEntry(t *Target, d *journal.Watch, previous *jour
 	if t.Due && t.State == Drifted && d.Entry.Equal(previous) {
 		return // the drift is already known
 	}
+	// Each new watch reports the entry again, and a refused write can't have replaced it in between.
+	if f.group.has(feature.RefusedRepairs) && t.isRefused() && d.Entry.Equal(previous) {
+		t.markOutOfSync(f.view.time, Drifted)
+		return
+	}
 	f.repairDrift(t, d.Target)
 }
 
