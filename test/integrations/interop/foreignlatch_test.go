@@ -166,9 +166,13 @@ func TestMistakenTarget(t *testing.T) {
 	s.awaitRefusal(isMarked)
 	output, err = s.command("adopt", s.name, "--target", "druid", "--reason", "test")
 	require.NoError(t, err, output)
+	require.Contains(t, output, "Lifted the refusal of the target druid for "+s.name+"/overlord")
 	s.report("c")
 	s.awaitOwnNode("http://c")
 	s.awaitNoRefusal()
+	output, err = s.command("adopt", s.name, "--target", "druid", "--reason", "test")
+	require.NoError(t, err, output)
+	require.Equal(t, "Nothing was stored: the target druid has refused no write.\n", output)
 
 	s.replica("d").awaitLead("d") // it comes after journald's znode
 	s.awaitRefusal(isLive)

@@ -17,8 +17,17 @@ import (
 
 // adoptTarget lifts the refusals of a target, and waits until it is written.
 func (a *adoptCommand) adoptTarget(ctx context.Context) error {
-	if err := a.checkTarget(ctx); err != nil {
+	compared, err := a.DiffRows(ctx, a.group)
+	if err != nil {
 		return err
+	}
+	failing, err := a.failingWrites(compared)
+	if err != nil {
+		return err
+	}
+	if len(failing) == 0 {
+		fmt.Fprintf(a.Err, "Nothing was stored: the target %s has refused no write.\n", a.target)
+		return nil
 	}
 	order := func(group string) error { return a.order(ctx, group, journal.TargetPrefix+a.target) }
 	if err := orderEach(a.Remote, []string{a.group}, order); err != nil {
@@ -32,7 +41,7 @@ func (a *adoptCommand) adoptTarget(ctx context.Context) error {
 		i := slices.IndexFunc(rows, func(r adoptRow) bool { return r.Name == a.target && r.State != view.InSync && r.Error != "" })
 		switch {
 		case i < 0:
-			fmt.Fprintf(a.Err, "The target %s refuses no write.\n", a.target)
+			a.printLifted(failing)
 			return nil
 		case time.Now().After(deadline):
 			return &cli.ExitError{Code: cli.ExitTimeout, Err: fmt.Errorf(
@@ -42,24 +51,37 @@ func (a *adoptCommand) adoptTarget(ctx context.Context) error {
 	}
 }
 
-// checkTarget reads the target, to store no order that is in vain. The write checks for participants again.
-func (a *adoptCommand) checkTarget(ctx context.Context) error {
-	rows, err := a.DiffRows(ctx, a.group)
-	if err != nil {
-		return err
-	}
-	rows = slices.DeleteFunc(rows, func(r api.DiffRow) bool {
-		return r.Target != a.target || r.Kind == api.BuiltIn || r.Guarded || r.State == compare.Observed
-	})
-	if len(rows) == 0 {
-		return cli.NegativeAnswer(fmt.Errorf("journald writes no target %q in %s; see `journald get targets`", a.target, a.group))
+// failingWrites returns the rows for which an order may not be in vain. They include those of
+// a backend that can't be reached, which may hide a refusal. The write checks for participants again.
+func (a *adoptCommand) failingWrites(rows []api.DiffRow) ([]api.DiffRow, error) {
+	rows = slices.DeleteFunc(rows, func(r api.DiffRow) bool { return r.Target != a.target || r.Kind == api.BuiltIn || r.Guarded })
+	isWithheld := slices.ContainsFunc(rows, func(r api.DiffRow) bool { return r.Reason == compare.NotKnown })
+	rows = slices.DeleteFunc(rows, func(r api.DiffRow) bool { return r.State == compare.Observed })
+	switch {
+	case len(rows) == 0 && isWithheld:
+		return nil, cli.NegativeAnswer(fmt.Errorf(
+			"nothing was stored: since the restore, journald does not write %s until it knows a leader of %s again", a.target, a.group))
+	case len(rows) == 0:
+		return nil, cli.NegativeAnswer(fmt.Errorf(
+			"journald writes no component of %s to a target %q; see `journald get targets`", a.group, a.target))
 	}
 	for _, r := range rows {
 		if r.Actual != nil && len(r.Actual.Participants) > 0 {
-			return &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf(
+			return nil, &cli.ExitError{Code: cli.ExitConflict, Err: fmt.Errorf(
 				"nothing was stored: another election is under way where %s/%s is to be published; first stop its participants: %s",
 				r.Group, r.Component, cli.Printable(strings.Join(r.Actual.Participants, ", ")))}
 		}
 	}
-	return nil
+	return slices.DeleteFunc(rows, func(r api.DiffRow) bool { return r.Push == nil || r.Push.State == view.InSync || r.Push.Error == "" }), nil
+}
+
+// printLifted names the components whose writes had failed before the order.
+func (a *adoptCommand) printLifted(failing []api.DiffRow) {
+	for _, r := range failing {
+		format := "The target %s no longer fails for %s/%s.\n"
+		if r.Push.ErrorIsPermanent {
+			format = "Lifted the refusal of the target %s for %s/%s.\n"
+		}
+		fmt.Fprintf(a.Err, format, a.target, r.Group, r.Component)
+	}
 }
