@@ -273,8 +273,16 @@ func (t *Target) hasFenceBelowIntent(i *Intent) bool { return t.Fence != 0 && t.
 func (f *recordApplier) addForeignEntry(t *Target, target string) {
 	t.Foreign = f.group.has(feature.ForeignEntries)
 	f.addAnomaly(&f.component.Anomalies, "foreign-entry",
-		fmt.Sprintf("%s shows %s of session %s, which no confirmation set",
-			target, t.Entry.Address, t.Entry.Session))
+		fmt.Sprintf("%s shows %s, which no confirmation set", target, f.describeEntry(t.Entry)))
+}
+
+// describeEntry returns the words for an entry in an anomaly. A latch's participant may have no address.
+func (f *recordApplier) describeEntry(e *journal.LeaderInfo) string {
+	name := e.Address
+	if f.group.has(feature.NamedEntries) {
+		name = cmp.Or(name, truncate(e.Candidate), "a leader")
+	}
+	return name + " of session " + e.Session
 }
 
 // handleOverwrittenPush handles a successful write that was overwritten before
@@ -308,7 +316,7 @@ func (f *recordApplier) recordDrift(t *Target, target string) {
 
 	content := "nothing"
 	if t.Entry != nil {
-		content = fmt.Sprintf("%s of session %s", t.Entry.Address, t.Entry.Session)
+		content = f.describeEntry(t.Entry)
 	}
 	expected := f.component.Intent.Sequence
 	detail := fmt.Sprintf("%s was seen to show %s at revision %d, where sequence %d should stand",

@@ -37,3 +37,8 @@ func TestTargetFailingSaysWhyItOutlastsTheRepair(t *testing.T) {
 	require.NoError(t, s.Play("wait 1m; decide; decide"))
 	require.Empty(t, s.web().Alerts)
 }
+
+func TestDriftNamesAParticipantWithoutAnAddress(t *testing.T) {
+	s := playScript(t, isPublished+showsAnotherOne+"decide")
+	require.Contains(t, s.web().Anomalies[0].Detail, "zk was seen to show q1 of session 0x6")
+}

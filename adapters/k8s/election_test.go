@@ -203,7 +203,7 @@ func TestLeaseTargetRefusesElectionLock(t *testing.T) {
 		for _, l := range []*journal.LeaderInfo{leader("s1", "jm-1"), nil} {
 			receipt, err := connect(t, w.config, shown).Push(t.Context(), singleDocument("overlord", 9, l))
 			require.ErrorIs(t, err, projector.ErrPermanent)
-			require.ErrorContains(t, err, "have kind: k8s/election, or another object")
+			require.ErrorContains(t, err, "observe it with kind: k8s/election")
 			require.False(t, receipt.Wrote)
 		}
 		w.awaitRenewals(1)

@@ -14,11 +14,11 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// Push records in journals contain these texts, so they must not change.
+// Push records in journals contain these texts.
 var (
 	errFlinkObject = errors.New("it is missing, and only Flink may create it: made without its lock, it would keep Flink from ever electing")
 
-	errElectionLock = errors.New("a live election is under way there, which only may be observed: have kind: k8s/election, or another object")
+	errElectionLock = errors.New("a live election is under way there: name another object, or observe it with kind: k8s/election")
 )
 
 // push makes the object show the leaders in doc, with at most one write to an existing object.

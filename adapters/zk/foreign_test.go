@@ -77,7 +77,7 @@ func TestRefusalOutlastsTheParticipant(t *testing.T) {
 				w := newWorkspace(t)
 				participant := w.create(w.base+c.participant, "theirs", gozk.FlagEphemeral)
 				w.requireRefused(w.target(layout, c.path), overlord(7, "http://a"), "observe: true")
-				w.requireRefused(w.target(layout, c.path), overlord(7, "http://a", end), "observe: true")
+				w.requireRefused(w.target(layout, c.path), overlord(7, "http://a", end), "correct the path")
 				w.leave(participant)
 				w.requireRefused(w.target(layout, c.path), overlord(8, "http://b"), "`journald adopt g --target zk --reason TEXT`")
 				w.requireRefused(w.target(layout, c.path), owned("green", overlord(8, "http://b")), isMarked)

@@ -14,11 +14,11 @@ import (
 	"github.com/leadership-journal/journald/projector"
 )
 
-// Reasons not to write an object. Push records in journals contain these texts,
-// so they must not change.
+// Reasons not to write an object. Push records in journals contain these texts.
 var (
-	errLiveElection  = errors.New("a live election is under way there, which only may be observed: have observe: true, or another path")
-	errEphemeralNode = errors.New("the node belongs to the session of a process that lives: have observe: true, or another path")
+	errLiveElection = errors.New("a live election is under way there: correct the path, or set observe: true; " +
+		"during a move to managed elections, journald writes once it has elected a leader and the participants have gone")
+	errEphemeralNode = errors.New("the node belongs to the session of a process that lives: correct the path, or set observe: true")
 	errLatchNotFirst = errors.New("another node in the directory comes before ours, so that readers don't see it")
 	errPathClaimed   = errors.New("another component is shown there: have another path, or remove the claim if it is not any more")
 )

@@ -28,7 +28,7 @@ func TestDescribeTargets(t *testing.T) {
 			Targets: map[string]*view.Target{
 				"cm": {
 					State: view.InSync, Pushed: 12, Shows: leader, Revision: 345, Fence: 14, Entry: leader, SyncSince: now.Add(-time.Minute),
-					DriftTotal: 3, Holder: "h",
+					DriftTotal: 1, Holder: "h",
 				},
 				"zk": {
 					State: view.Failing, Due: true, Pushed: 9, Shows: before, Revision: 7, Fence: 9, Entry: before, Attempts: 4,
@@ -50,7 +50,7 @@ Target cm:       k8s/configmap, in-sync for 1m0s
   shows:         http://jm-1 (session S1, candidate jm-1), at revision 345 with sequence 14
   lock:          held by h
   pushed:        record 12, http://jm-1 (session S1, candidate jm-1), which is the newest
-  drifted:       3 times
+  drifted:       1 time
 Target zk:       zk, failing, out of sync for 2m0s
   shows:         http://old (session S0), at revision 7 with sequence 9
   pushed:        record 9, http://old (session S0); record 12 is due

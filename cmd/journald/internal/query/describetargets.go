@@ -73,7 +73,7 @@ func describeWritten(
 	if t.Error != "" {
 		line("  last error", "%s", failureText(t, now))
 	}
-	line("  drifted", "%d times", t.DriftTotal)
+	line("  drifted", "%s", cli.Plural(t.DriftTotal, "time"))
 }
 
 // describeGuarded describes a target that another system writes.
