@@ -31,6 +31,19 @@ func (g *Group) hasDissentingTarget(c *Component) bool {
 	return t != nil
 }
 
+// unprovenTarget returns a target for which an open TargetFailing must stay, or nil.
+func (g *Group) unprovenTarget(c *Component) (string, *Target) {
+	if !c.hasBackupIntent() {
+		return "", nil
+	}
+	for name, t := range g.writtenTargets(c) {
+		if !t.isSeenToShow(c.Intent) {
+			return name, t
+		}
+	}
+	return "", nil
+}
+
 // hasDissentLasted gives the leader the whole delay to report, however long the lost time was.
 func (d *decider) hasDissentLasted() bool {
 	_, t := d.group.dissentingTarget(d.component)
@@ -43,15 +56,20 @@ func (d *decider) hasDissentLasted() bool {
 
 // describeDissent continues the reason of an unknown time, or returns "".
 func (d *decider) describeDissent() string {
-	switch name, t := d.group.dissentingTarget(d.component); {
-	case t == nil:
-		return ""
+	if name, t := d.group.dissentingTarget(d.component); t != nil {
+		return ", and " + t.describeContent(name)
+	}
+	return ""
+}
+
+func (t *Target) describeContent(name string) string {
+	switch {
 	case t.Revision == 0:
-		return ", and the content of " + name + " is not known"
+		return "the content of " + name + " is not known"
 	case t.Entry == nil:
-		return ", and " + name + " shows nobody"
+		return name + " shows nobody"
 	default:
-		return ", and " + name + " shows " + truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate))
+		return name + " shows " + truncate(cmp.Or(t.Entry.Address, t.Entry.Candidate))
 	}
 }
 

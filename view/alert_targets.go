@@ -174,7 +174,24 @@ func (d *decider) updateTargetFailingAlert() {
 			return
 		}
 	}
-	d.clearAlert(alertTargetFailing, "no target is failing any more", d.intentSequence())
+	d.endTargetFailingAlert()
+}
+
+// endTargetFailingAlert is for when nothing would raise the alert now. After a restore that is no good news yet.
+func (d *decider) endTargetFailingAlert() {
+	c := d.component
+	if !isAlertActive(c.Alerts, alertTargetFailing) {
+		return
+	}
+	name, t := d.group.unprovenTarget(c)
+	switch page := c.lossPage(); {
+	case t == nil:
+		d.clearAlert(alertTargetFailing, "no target is failing any more", d.intentSequence())
+	case c.IsWithheld() && page != nil && !page.IsMuted():
+		d.clearAlert(alertTargetFailing, name+" may still be wrong, and the alert "+page.Name+" has taken over", d.intentSequence())
+	default: // it stays, and this is its present reason
+		d.raiseAlert(alertTargetFailing, d.intentSequence(), func() string { return "no repair was seen, and " + t.describeContent(name) })
+	}
 }
 
 // keepsFormerLeader reports whether a target has sent its clients to the wrong

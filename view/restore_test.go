@@ -181,6 +181,55 @@ func TestTargetThatDoesNotShowTheLeaderFromABackupPages(t *testing.T) {
 	}
 }
 
+const (
+	// missedFailover is a backup in which zk still shows a, and TargetFailing has paged for that.
+	missedFailover = hasTwoTargets + "grant b S2; confirm attempt=1; push cm ok; push zk failed error=unreachable; wait 61s; decide; "
+
+	showsSuccessor = " revision=$sequence sequence=$intent entry.session=S2 entry.address=http://b; "
+	zkLags         = "watch target=cm" + showsSuccessor + "watch target=zk revision=$sequence sequence=6 entry.session=S1 entry.address=http://a; "
+)
+
+// pages returns the critical alerts that were raised and cleared since the restore, after the decisions that are due.
+func (s scripted) pages(t *testing.T) (all []string) {
+	require.NoError(t, s.Play("decide"))
+	for _, r := range s.Records {
+		if r.Sequence < journal.MinRestored {
+			continue
+		}
+		if d, ok := r.Event.Data.(*journal.Alert); ok && view.IsCritical(d.Name) {
+			all = append(all, d.Name)
+		}
+		if d, ok := r.Event.Data.(*journal.Clear); ok && view.IsCritical(d.Name) {
+			all = append(all, d.Name+" ends: "+d.Reason)
+		}
+	}
+	return all
+}
+
+// rule TargetFailing
+func TestRestoreSendsNoAllClearForAFailingTarget(t *testing.T) {
+	const repaired = "TargetFailing ends: no target is failing any more"
+	for name, c := range map[string]struct {
+		after string
+		pages []string
+	}{
+		"it is not read":    {"wait 89s", nil},
+		"it is still wrong": {zkLags + "wait 89s", nil},
+		"it is seen right":  {zkLags + "watch target=zk" + showsSuccessor, []string{repaired}},
+		"another page": {
+			zkLags + "wait 91s", []string{"LeaderUnknown", "TargetFailing ends: zk may still be wrong, and the alert LeaderUnknown has taken over"},
+		},
+		"its write is due": {zkLags + "grant b S2", nil},
+		"its write fails":  {zkLags + "grant b S2; push cm ok; push zk failed error=unreachable; wait 30s", nil},
+		"it is written":    {zkLags + "grant b S2; push cm ok; push zk ok", []string{repaired}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := playScript(t, missedFailover+isRestored+"decide; "+c.after)
+			require.Equal(t, c.pages, s.pages(t))
+		})
+	}
+}
+
 // restored continues a script after a restore, up to the end of the lost time.
 func restored(t *testing.T, backup, news string) scripted {
 	s := playScript(t, backup+"; wait 1h; "+lostTime)
