@@ -33,11 +33,15 @@ func (g *Group) hasDissentingTarget(c *Component) bool {
 
 // unprovenTarget returns a target for which an open TargetFailing must stay, or nil.
 func (g *Group) unprovenTarget(c *Component) (string, *Target) {
-	if !c.hasBackupIntent() {
+	if c.Intent == nil || !g.has(feature.BackupLeaders) {
 		return "", nil
 	}
 	for name, t := range g.writtenTargets(c) {
-		if !t.isSeenToShow(c.Intent) {
+		if c.hasBackupIntent() && !t.isSeenToShow(c.Intent) {
+			return name, t
+		}
+		// The time that journald gets for a write delays a new alert, but ends none.
+		if t.Due && t.Entry != nil && !c.Intent.Shown(t.Entry) {
 			return name, t
 		}
 	}

@@ -100,6 +100,13 @@ func (f *recordApplier) observeContent(d *journal.Watch) judgement {
 	if f.group.has(feature.OwnedTargets) {
 		t.noteOwner(d.Owner)
 	}
+	if f.component.hasBackupIntent() {
+		t.dropPassedError()
+		if f.component.Leader() != nil {
+			f.compareWithBackupLeader(t)
+			return f.appliedWithoutVersionBump()
+		}
+	}
 	f.compareEntry(t, d, previous)
 	if f.group.has(feature.ComparedTargets) && !t.Due && f.component.Intent != nil {
 		f.judgeRestingTarget(t)

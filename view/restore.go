@@ -77,6 +77,35 @@ func (g *Group) withhold(c *Component) {
 	}
 }
 
+// releaseIntent lets the intent be written. journald could not repair a target until now, so its time for that begins anew.
+func (f *recordApplier) releaseIntent() {
+	f.component.Intent.FromBackup = false
+	for _, t := range f.group.writtenTargets(f.component) {
+		if !t.OutSince.IsZero() {
+			t.OutSince = f.view.time
+		}
+	}
+}
+
+// compareWithBackupLeader judges the content of a target. Another entry is no drift, since it may be that of a successor.
+func (f *recordApplier) compareWithBackupLeader(t *Target) {
+	switch {
+	case t.Fence > f.record.Sequence: // it is another journal's, and will refuse the next leader
+		t.markOutOfSync(f.view.time, Drifted)
+	case !f.component.Intent.Shown(t.Entry):
+		t.markOutOfSync(f.view.time, Unclear)
+	case !t.isRefused():
+		t.markInSync(f.view.time)
+	}
+}
+
+// dropPassedError is for a target that was read, and for which no write will come to replace an old error.
+func (t *Target) dropPassedError() {
+	if !t.isRefused() { // only a write can show that a refusal is over
+		t.Error, t.FailedAt, t.RetryAfter, t.Trouble = "", time.Time{}, 0, 0
+	}
+}
+
 // withholdsRemoval reports whether the withdrawal of an address could remove that of a successor.
 func (f *recordApplier) withholdsRemoval() bool {
 	return f.group.has(feature.BackupLeaders) && f.component.IsWithheld()
@@ -91,12 +120,12 @@ func (f *recordApplier) endLostTime(verdict Verdict) bool {
 	case !f.group.has(feature.BackupLeaders):
 		return f.endLostTimeByOldRules()
 	case f.isForget():
-		c.Intent.FromBackup = false
+		f.releaseIntent()
 	case !f.isNewsOfTerm(verdict):
 		return false
 	case c.AwaitsNews():
 		f.setIntent(c.Leader()) // with a fence above those of the lost time
-		c.Intent.FromBackup = false
+		f.releaseIntent()
 	case !c.IsFromBackup(): // the winner is known already, and has yet to confirm
 		return false
 	}

@@ -230,6 +230,41 @@ func TestRestoreSendsNoAllClearForAFailingTarget(t *testing.T) {
 	}
 }
 
+// rule TargetFailing
+func TestTargetGetsItsTimeOnceTheIntentMayBeWritten(t *testing.T) {
+	for name, news := range map[string]string{
+		"its grant":     "grant b S2; ",
+		"a successor":   "grant c S3; confirm; ",
+		"a late winner": "grant c S3; wait 2m; decide; confirm; ",
+		"forget":        isForgotten,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := playScript(t, missedFailover+isRestored+zkLags+"wait 105s; decide; "+news+"push cm ok; decide; wait 59s")
+			require.NotContains(t, s.pages(t), "TargetFailing")
+			require.Empty(t, s.alert(t, "TargetFailing"))
+			require.NoError(t, s.Play("wait 1s"))
+			require.Equal(t, "zk stays wrong, and last showed http://a of session S1, which is not the leader", s.alert(t, "TargetFailing"))
+		})
+	}
+}
+
+// rule BackupLeader
+func TestReadingEndsAnErrorFromTheBackupButNoRefusal(t *testing.T) {
+	require.Empty(t, playScript(t, missedFailover+isRestored+zkLags).web().Targets["zk"].Error)
+
+	s := playScript(t, missedFailover+"push zk failed error=denied permanent=true attempt=2; "+isRestored+"watch target=zk"+showsSuccessor)
+	require.Equal(t, "denied", s.web().Targets["zk"].Error)
+}
+
+// rule BackupLeader
+func TestPossibleSuccessorIsNoDrift(t *testing.T) {
+	c := playScript(t, hasTwoTargets+isRestored+oneLags).web()
+	require.Equal(t, view.Unclear, c.Targets["cm"].State)
+	require.Zero(t, c.Targets["cm"].DriftTotal)
+	require.Empty(t, c.Anomalies)
+	require.Equal(t, view.InSync, c.Targets["zk"].State)
+}
+
 // restored continues a script after a restore, up to the end of the lost time.
 func restored(t *testing.T, backup, news string) scripted {
 	s := playScript(t, backup+"; wait 1h; "+lostTime)

@@ -361,6 +361,9 @@ func (c *Component) nextIntent(sequence uint64, info *journal.LeaderInfo) *Inten
 func (f *recordApplier) setIntent(info *journal.LeaderInfo) {
 	c := f.component
 	isWithheld := info == nil && f.withholdsRemoval()
+	if c.hasBackupIntent() && !isWithheld {
+		f.releaseIntent()
+	}
 	c.Intent = c.nextIntent(f.record.Sequence, info)
 	c.Intent.FromBackup = isWithheld
 	c.Shown = f.record.Sequence

@@ -69,6 +69,11 @@ Target late:     zk, observed only, not read yet
 `, out.String())
 }
 
+func TestNoWriteIsDueForALeaderFromABackup(t *testing.T) {
+	text := pushedText(&view.Intent{Sequence: 12, FromBackup: true}, &view.Target{Due: true})
+	require.Equal(t, "never; nothing is written until there is news of this election", text)
+}
+
 func TestRecordText(t *testing.T) {
 	require.Equal(t, []string{"record 19", "records 2, 16"}, []string{recordText([]uint64{19}), recordText([]uint64{2, 16})})
 }

@@ -149,6 +149,8 @@ func pushedText(intent *view.Intent, t *view.Target) string {
 	}
 
 	switch {
+	case intent != nil && intent.FromBackup:
+		return text + "; nothing is written until there is news of this election"
 	case intent != nil && t.Pushed == intent.Sequence && !t.Due:
 		return text + ", which is the newest"
 	case intent != nil && t.Due:
