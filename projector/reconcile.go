@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/sleep"
@@ -68,8 +69,72 @@ func (p *Projector) settle(ctx context.Context) bool {
 
 // reconcileTargets runs while this instance acts. A backend that hangs holds up no other.
 func (p *Projector) reconcileTargets(ctx context.Context) {
+	p.spawn(func() { p.readWithheld(ctx) })
 	for o := range p.inTurn(ctx, p.core.targetObjects) {
 		p.spawn(func() { p.reconcile(ctx, o) })
+	}
+}
+
+// readWithheld reads the objects of intents from a backup out of turn, as long as there are any.
+// No push tells their content or starts their watch, and the route leader waits for it.
+func (p *Projector) readWithheld(ctx context.Context) {
+	var busy sync.Map // by target
+	for {
+		var unread map[targetKey]map[Object]bool
+		var isAnyWithheld bool
+		p.Read(func(*view.View) { unread, isAnyWithheld = p.core.unreadObjects() })
+		for key, objects := range unread {
+			if _, isBusy := busy.LoadOrStore(key, nil); !isBusy {
+				p.spawn(func() {
+					defer busy.Delete(key)
+					p.readUnknown(ctx, objects)
+				})
+			}
+		}
+		if !isAnyWithheld || !sleep.For(ctx, p.settleTime()) {
+			return
+		}
+	}
+}
+
+// unreadObjects returns the objects whose content is not known for an intent from a backup.
+func (c *Core) unreadObjects() (unread map[targetKey]map[Object]bool, isAnyWithheld bool) {
+	unread = map[targetKey]map[Object]bool{}
+	for _, g := range c.view.Groups() {
+		for name, component := range g.Components {
+			isAnyWithheld = isAnyWithheld || component.IsWithheld()
+			for spec := range g.UnreadTargets(component) {
+				key := targetKey{g.Name, spec.Name}
+				if unread[key] == nil {
+					unread[key] = map[Object]bool{}
+				}
+				unread[key][c.targetObjectFor(g, spec, name)] = true
+			}
+		}
+	}
+	return unread, isAnyWithheld
+}
+
+// readUnknown records what the objects of one target show, where the view has no content that a reading could contradict.
+// It stops at a read without news, so that a backend that is down gets only one. The random order lets no object block the rest.
+func (p *Projector) readUnknown(ctx context.Context, objects map[Object]bool) {
+	for o := range objects {
+		found := p.differences(ctx, o)
+		maps.DeleteFunc(found, func(_ string, d *difference) bool { return d.isUnused || d.known.Revision != 0 })
+		if len(found) == 0 {
+			return
+		}
+		for _, d := range found {
+			p.recordDifference(ctx, o, d)
+		}
+	}
+}
+
+func (p *Projector) recordDifference(ctx context.Context, o Object, d *difference) {
+	for _, r := range d.observations() {
+		if err := p.reportObservation(ctx, o.Group, &d.spec, r); err != nil && ctx.Err() == nil {
+			p.cfg.Logger.Error("failed to record the content of a target", "object", o, "error", err)
+		}
 	}
 }
 
@@ -122,11 +187,7 @@ func (p *Projector) reconcile(ctx context.Context, o Object) {
 			continue
 		}
 		hasMissed = hasMissed || (d.isMissedChange() && d.otherJournal == "") // another's object may have no watch
-		for _, r := range d.observations() {
-			if err := p.reportObservation(ctx, o.Group, &d.spec, r); err != nil && ctx.Err() == nil {
-				p.cfg.Logger.Error("failed to record the content of a target", "object", o, "error", err)
-			}
-		}
+		p.recordDifference(ctx, o, d)
 	}
 
 	// The repair goes first, or the new watch would report the same drift.

@@ -132,6 +132,33 @@ func TestFenceOfAnotherJournalRaisesAnAlert(t *testing.T) {
 	})
 }
 
+// Rule BackupLeader.
+func TestTargetOfALeaderFromABackupIsReadPromptly(t *testing.T) {
+	for name, downFor := range map[string]time.Duration{"at the start": 0, "after an outage": 25 * time.Second} {
+		virtual.Run(t, name, func(t *testing.T) {
+			var isDown atomic.Bool
+			m := &sim.Target{BeforeRead: func(context.Context) error { return map[bool]error{true: errors.New("down")}[isDown.Load()] }}
+			l, targets := openLog(t), map[string]projector.Target{"cm": m}
+			p := start(t, l, "journald-0", targets)
+			virtual.Advance(time.Second)
+			lead(t, l, "rest", "S1", "http://a")
+			virtual.Advance(time.Second)
+			p.end(t)
+
+			lost := event("lost", "rest", &journal.Watch{Target: view.RestoreObserver, Gap: true, Since: time.Now(), Reason: view.RestoreReason})
+			lost.Source = "restore/p"
+			_, err := l.Append(t.Context(), lost)
+			require.NoError(t, err)
+			isDown.Store(downFor > 0)
+			p = start(t, l, "journald-0", targets)
+			virtual.Advance(downFor)
+			isDown.Store(false)
+			virtual.Advance(3 * time.Second)
+			p.Read(func(v *view.View) { require.True(t, v.Group("g").IsShownByAllTargets(v.Component("g", "rest"))) })
+		})
+	}
+}
+
 func TestHundredTargetsAreComparedAtALimitedRate(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		var reads atomic.Int64

@@ -14,6 +14,10 @@ import (
 // pageUnknownLeader is for a component of which an observer can't tell whether it is led.
 func (d *decider) pageUnknownLeader() {
 	c := d.component
+	if d.hasDissentEnded() {
+		d.clearAlert(alertLeaderUnknown, "all targets show the leader from the backup", 0)
+		return
+	}
 	if d.keepPage(alertLeaderUnknown) || !d.group.isProofOwed(c) || c.lossPage() != nil || isAlertActive(d.group.Alerts, alertLeaderUnknown) {
 		return
 	}

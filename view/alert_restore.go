@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/leadership-journal/journald/internal/lib/feature"
+	"github.com/leadership-journal/journald/journal"
 )
 
 // A leader from a backup is not known, but that pages only if its clients may be misled (rule BackupLeader).
@@ -56,6 +57,15 @@ func (d *decider) hasDissentLasted() bool {
 	}
 	since := maxTime(d.component.OpenInterruption().Since, cmp.Or(t.OutSince, t.UnknownSince.timeOrZero()))
 	return d.hasListened(since, d.delay, d.delay) && d.isPageDue(since)
+}
+
+// hasDissentEnded reports whether an open LeaderUnknown has lost its cause, so that the warning NotObserved is enough.
+func (d *decider) hasDissentEnded() bool {
+	g, c := d.group, d.component
+	if alertSequence(c.Alerts, alertLeaderUnknown) < journal.MinRestored {
+		return false // a page from before the restore is about the leader, of which the targets prove nothing
+	}
+	return g.IsShownByAllTargets(c) && !g.isProofOwed(c)
 }
 
 // describeDissent continues the reason of an unknown time, or returns "".

@@ -80,7 +80,7 @@ func (f *recordApplier) observeContent(d *journal.Watch) judgement {
 		return f.appliedWithoutVersionBump()
 	}
 
-	previous, previousHolder := t.Entry, t.Holder
+	previous, previousHolder, unknownSince := t.Entry, t.Holder, t.UnknownSince.timeOrZero()
 	t.Revision = d.Revision
 	t.Fence = d.Sequence
 	t.Entry = d.Entry
@@ -103,7 +103,7 @@ func (f *recordApplier) observeContent(d *journal.Watch) judgement {
 	if f.component.hasBackupIntent() {
 		t.dropPassedError()
 		if f.component.Leader() != nil {
-			f.compareWithBackupLeader(t)
+			f.compareWithBackupLeader(t, unknownSince)
 			return f.appliedWithoutVersionBump()
 		}
 	}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -88,12 +89,13 @@ func (f *recordApplier) releaseIntent() {
 }
 
 // compareWithBackupLeader judges the content of a target. Another entry is no drift, since it may be that of a successor.
-func (f *recordApplier) compareWithBackupLeader(t *Target) {
+func (f *recordApplier) compareWithBackupLeader(t *Target, unknownSince time.Time) {
+	since := cmp.Or(unknownSince, f.view.time) // bad news must not put off the page for a target that could not be read
 	switch {
 	case t.Fence > f.record.Sequence: // it is another journal's, and will refuse the next leader
-		t.markOutOfSync(f.view.time, Drifted)
+		t.markOutOfSync(since, Drifted)
 	case !f.component.Intent.Shown(t.Entry):
-		t.markOutOfSync(f.view.time, Unclear)
+		t.markOutOfSync(since, Unclear)
 	case !t.isRefused():
 		t.markInSync(f.view.time)
 	}
@@ -196,6 +198,20 @@ func (g *Group) writtenTargets(c *Component) iter.Seq2[string, *Target] {
 				continue
 			}
 			if !yield(spec.Name, t) {
+				return
+			}
+		}
+	}
+}
+
+// UnreadTargets returns the targets whose content is not known, if a component has an intent from a backup.
+func (g *Group) UnreadTargets(c *Component) iter.Seq[*journal.Target] {
+	return func(yield func(*journal.Target) bool) {
+		if !c.hasBackupIntent() {
+			return
+		}
+		for name, t := range g.writtenTargets(c) {
+			if t.Revision == 0 && !yield(g.TargetSpec(name)) {
 				return
 			}
 		}

@@ -265,6 +265,29 @@ func TestPossibleSuccessorIsNoDrift(t *testing.T) {
 	require.Equal(t, view.InSync, c.Targets["zk"].State)
 }
 
+// rule BackupLeader
+func TestPageEndsOnceAllTargetsShowTheLeaderFromABackup(t *testing.T) {
+	s := playScript(t, hasTwoTargets+isRestored+"wait 91s; decide; watch target=cm"+showsA)
+	require.Equal(t, []string{"LeaderUnknown"}, s.pages(t))
+
+	require.NoError(t, s.Play("watch target=zk"+showsA+"decide; wait 10m"))
+	require.Equal(t, []string{"LeaderUnknown", "LeaderUnknown ends: all targets show the leader from the backup"}, s.pages(t))
+	require.NotEmpty(t, s.alert(t, "NotObserved"))
+}
+
+// rule BackupLeader
+func TestReadingOfAnotherLeaderPutsOffNoPage(t *testing.T) {
+	s := playScript(t, hasTwoTargets+isRestored+"watch target=cm gap=true; wait 80s; decide; "+oneLags+"wait 11s")
+	require.Contains(t, s.alert(t, "LeaderUnknown"), "cm shows http://b")
+}
+
+// rule BackupLeader
+func TestTargetsEndNoPageFromBeforeTheRestore(t *testing.T) {
+	s := playScript(t, hasTwoTargets+"watch gap=true since=@0s reason=doubt; wait 91s; decide; "+isRestored+bothShowA)
+	require.Empty(t, s.pages(t))
+	require.NotEmpty(t, s.alert(t, "LeaderUnknown"))
+}
+
 // restored continues a script after a restore, up to the end of the lost time.
 func restored(t *testing.T, backup, news string) scripted {
 	s := playScript(t, backup+"; wait 1h; "+lostTime)
