@@ -137,7 +137,7 @@ func hasFigures(got, want map[string]any) bool {
 }
 
 // startPager stands in for an Alertmanager. The component of the writers really has no
-// leader, and the external election flaps, so some alerts must arrive.
+// leader, and the external election is a crash loop, so some alerts must arrive.
 func (j *journald) startPager() {
 	var isReached atomic.Bool
 	pager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -146,7 +146,8 @@ func (j *journald) startPager() {
 			return // its sender has stopped, and the next one repeats it
 		}
 		for _, a := range alerts {
-			if isReached.Store(true); a.Labels["severity"] == "critical" && a.Labels["component"] != "writers" && j.ctx.Err() == nil {
+			isDeserved := a.Labels["component"] == "writers" || (a.Labels["component"] == "clock" && a.Labels["alertname"] == "NoLeader")
+			if isReached.Store(true); a.Labels["severity"] == "critical" && !isDeserved && j.ctx.Err() == nil {
 				j.failf("somebody was paged: %v", a)
 			}
 		}
