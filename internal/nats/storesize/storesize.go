@@ -56,7 +56,6 @@ func CheckLimit(maxStore, maxBytes, used, limit int64) error {
 	if maxBytes != 0 {
 		remedy = fmt.Sprintf("nats.maxBytes to at least %dMiB and nats.maxStore to at least %dMiB", need/mib+1, MinStore(need+mib)/mib+1)
 	}
-	return fmt.Errorf("nats.maxStore can't be lowered to %d bytes: the journal has %d bytes, and must stay below 80 %% of a share of 1MiB or more, "+
-		"which would be %d; "+
-		"set %s", maxStore, used, share, remedy)
+	return fmt.Errorf("nats.maxStore can't be lowered to %d bytes: the journal has %d bytes, and its share would be %d. "+
+		"It must stay below 80 %% of a share of at least 1MiB, so set %s", maxStore, used, share, remedy)
 }
