@@ -2,6 +2,7 @@ package natslog
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,8 +154,11 @@ func TestMaxBytesFollowsTheSetting(t *testing.T) {
 	t.Parallel()
 	_, opts := external(t)
 	l := open(t, opts)
-	_, err := l.Append(t.Context(), confirms("a", 200)...)
-	require.NoError(t, err)
+	const records = 2400 // more than the smallest limit, 1 MiB
+	for batch := range slices.Chunk(confirms("a", records), 800) {
+		_, err := l.Append(t.Context(), batch...)
+		require.NoError(t, err)
+	}
 	closeLog(t, l)
 
 	openWith := func(maxBytes uint64) Info {
@@ -163,7 +167,7 @@ func TestMaxBytesFollowsTheSetting(t *testing.T) {
 		defer closeLog(t, l)
 		info, err := l.Info(t.Context())
 		require.NoError(t, err)
-		require.EqualValues(t, 200, info.Messages)
+		require.EqualValues(t, records, info.Messages)
 		return info
 	}
 	raised := openWith(128 << 20)

@@ -60,7 +60,7 @@ func TestRefusedStoreChangesNothing(t *testing.T) {
 	m := s.members[0]
 	s.stop(syscall.SIGTERM, m)
 	m.store = "64KiB"
-	s.fails("must stay below 80 % of its share", "serve", "--config", s.file())
+	s.fails("must stay below 80 % of a share", "serve", "--config", s.file())
 
 	m.store = "0"
 	s.start()
