@@ -57,7 +57,7 @@ func TestHelm(t *testing.T) {
 
 	const validate = "journald config validate --timeout 2s --server "
 	c.Await("! "+validate+"https://127.0.0.1:8086,http://127.0.0.1:8086", "…replicas can't be lowered from 3 to 1…")
-	require.Contains(t, c.Run(validate+"http://127.0.0.1:8099 2>&1"), "nats.replicas is not compared")
+	require.Contains(t, c.Run(validate+"http://127.0.0.1:8099 2>&1"), "not compared with the running journal")
 
 	c.reportRunning("journald", "journald")
 	_, err := c.Try("helm upgrade journald -n journald --set replicas=1,config.insecure=true " + chart)

@@ -30,7 +30,7 @@ func testSlips(t *testing.T) {
 	r.Write("values.yaml", "config: {groups: [{name: old, targets: [{name: lease, kind: k8s/lease, namespace: doomed}]}]}")
 
 	// Argo CD runs the hook before the first installation, when the Secret of a variable may be missing too.
-	require.Contains(t, r.runRenderedHook("--set extraEnvFrom[0].secretRef.name=later", "Complete"), "is not compared")
+	require.Contains(t, r.runRenderedHook("--set extraEnvFrom[0].secretRef.name=later", "Complete"), "not compared with the running journal")
 	r.Run("helm install journald " + packagedChart + " -n journald -f values.yaml -f seal.yaml --set config.insecure=true")
 	r.awaitRollout()
 	r.Run(r.journald("0", "publish grant demo/web candidate=web-1 session=1"))
