@@ -161,7 +161,7 @@ func TestRestartedAgentTakesOverFromAFailingGuard(t *testing.T) {
 	a := h.agent("a", "exit 1")
 	h.awaitCalls("a works")
 	a.signal(syscall.SIGKILL)
-	a.says("onRevoked failed in its guard")
+	a.says("onRevoked failed in the agent's guard")
 	h.agent("a", "true")
 	h.awaitCalls("a works", "a works")
 }
@@ -176,7 +176,7 @@ func TestOneGuardStopsEachShardByItself(t *testing.T) {
 			require.Len(t, guardsOf(a), 1)
 			a.signal(fault)
 			h.awaitFiles("*.works", 2)
-			a.says("onRevoked failed in its guard")
+			a.says("onRevoked failed in the agent's guard")
 			require.NoError(t, os.WriteFile(filepath.Join(h.dir, "mended"), nil, 0o600))
 			h.awaitFiles("*.works", 1)
 		})
