@@ -51,6 +51,7 @@ type clientKind struct {
 
 	isWorker      bool // it prints its steps
 	hasNoEpochs   bool
+	leadsOnce     bool // its process ends with its term
 	sendsNoGrants bool
 	hasCursor     bool // by which journald ignores a late request
 }
@@ -81,10 +82,16 @@ func workers(tb testing.TB) []clientKind {
 	}
 }
 
+func kubeKind(tb testing.TB) clientKind {
+	path := kubeProgram(tb)
+	return clientKind{
+		name: "kube", lock: newLease, isWorker: true, hasNoEpochs: true, leadsOnce: true,
+		start: func(s *scene, r *replica) { startKube(s, r, path) },
+	}
+}
+
 func clients(t *testing.T) []clientKind {
-	kubeWorker := kubeProgram(t)
-	return append(workers(t),
-		clientKind{name: "kube", lock: newLease, isWorker: true, hasNoEpochs: true, start: func(s *scene, r *replica) { startKube(s, r, kubeWorker) }},
+	return append(workers(t), kubeKind(t),
 		clientKind{name: "run", lock: newLease, start: startRun},
 		clientKind{name: "request", lock: newLease, start: startRequests, hasCursor: true},
 		clientKind{name: "agent", lock: newLease, start: startAgent, sendsNoGrants: true},
