@@ -6,6 +6,9 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
+
+	"github.com/klauspost/compress/s2"
 
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
@@ -15,16 +18,26 @@ import (
 // faster to read all records. Nobody knows that in advance. So a block of the journal is read and cached once
 // its single reads have cost about as much, which never takes more than twice the better way.
 const (
-	blockRecords  = 1024
-	readsPerBlock = 32
-	maxBlockBytes = 2 << 20
-	maxCounts     = 4096
+	blockRecords   = 1024
+	readsPerBlock  = 32
+	recordsPerPack = 16
+	maxBlockBytes  = 2 << 20
+	maxCounts      = 4096
 )
 
-// block has those records of a range of sequences that terms may cite, not yet decoded.
+// block has those records of a range of sequences that terms may cite. Their text is compressed, because
+// the terms of each component are spread over all blocks: the cache must hold those together, or it is of no use.
 type block struct {
 	number  uint64
-	records []journal.Record
+	records []packedRecord
+	packs   [][]byte // each has the text of recordsPerPack records
+}
+
+// packedRecord has the offsets of a record's subject and body in the text of its pack.
+type packedRecord struct {
+	sequence           uint64
+	unixNano           int64
+	subject, body, end int
 }
 
 // readCounts has the number of single reads by block.
@@ -54,25 +67,39 @@ func (h *Views) RecordOfTerm(ctx context.Context, sequence uint64) (_ journal.Re
 	if b == nil {
 		b = h.readBlock(ctx, number)
 	}
-	i, ok := slices.BinarySearchFunc(b.records, sequence, func(r journal.Record, s uint64) int { return cmp.Compare(r.Sequence, s) })
+	i, ok := slices.BinarySearchFunc(b.records, sequence, func(r packedRecord, s uint64) int { return cmp.Compare(r.sequence, s) })
 	if !ok {
 		return journal.Record{}, false
 	}
-	r := &b.records[i]
-	return journal.NewRecord(r.Sequence, r.Time, r.Subject, r.Raw), true
+	text, err := s2.Decode(nil, b.packs[i/recordsPerPack])
+	if err != nil {
+		return journal.Record{}, false
+	}
+	r := b.records[i]
+	return journal.NewRecord(sequence, time.Unix(0, r.unixNano).UTC(), string(text[r.subject:r.body]), text[r.body:r.end]), true
 }
 
 func (h *Views) readBlock(ctx context.Context, number uint64) *block {
-	const bytesPerRecord = 250
+	const bytesPerRecord = 40
 	b, size, last := &block{number: number}, 0, (number+1)*blockRecords-1
+	var text []byte
+	pack := func() {
+		packed := bytes.Clone(s2.Encode(nil, text)) // without the room for the worst case
+		b.packs, size, text = append(b.packs, packed), size+len(packed), text[:0]
+	}
 	// After an error the block lacks records, whose single reads will report it.
 	_ = h.Reader.Each(ctx, records.Query{From: number * blockRecords, Page: blockRecords / 2}, func(r *journal.Record) bool {
 		if mayBeCited(r) {
-			b.records = append(b.records, journal.Record{Sequence: r.Sequence, Time: r.Time, Subject: r.Subject, Raw: bytes.Clone(r.Raw)})
-			size += bytesPerRecord + len(r.Raw)
+			start := len(text)
+			text = append(append(text, r.Subject...), r.Raw...)
+			b.records = append(b.records, packedRecord{r.Sequence, r.Time.UnixNano(), start, start + len(r.Subject), len(text)})
+			if size += bytesPerRecord; len(b.records)%recordsPerPack == 0 {
+				pack()
+			}
 		}
-		return r.Sequence < last && size < maxBlockBytes
+		return r.Sequence < last && size+len(text) < maxBlockBytes
 	})
+	pack()
 	h.cache.add(b, size)
 	return b
 }

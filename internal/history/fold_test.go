@@ -344,11 +344,37 @@ func TestManySingleReadsBecomeOneOfTheirBlock(t *testing.T) {
 			continue // a yield cites the runs that have failed
 		}
 		if got, ok := p.views.RecordOfTerm(t.Context(), r.Sequence); ok {
-			require.Equal(t, []any{r.Sequence, r.Time, r.Raw}, []any{got.Sequence, got.Time, got.Raw})
+			require.Equal(t, []any{r.Sequence, r.Time, r.Subject, r.Raw}, []any{got.Sequence, got.Time, got.Subject, got.Raw})
 		} else {
 			singly++
 		}
 	}
 	require.Less(t, singly, 3*readsPerBlock)
 	require.LessOrEqual(t, p.read, len(p.records))
+}
+
+// The terms of each component are spread over all blocks, so a cache that can't hold these together reads each again and again.
+func TestCachedBlockIsSmallerThanItsRecords(t *testing.T) {
+	p := newPast(t, generated(t, generate.Source{Seed: 1, Records: 3000}), 5000, 0)
+	plain := 0
+	for _, r := range p.records[blockRecords : 2*blockRecords] {
+		if mayBeCited(&r) {
+			plain += len(r.Subject) + len(r.Raw)
+		}
+	}
+	p.views.readBlock(t.Context(), 1)
+	require.Less(t, p.views.cache.entries[0].bytes, plain*2/3)
+}
+
+func TestQuestionsAboutManyGroupsExtendTheLiveIndex(t *testing.T) {
+	p := newPast(t, generated(t, generate.Source{Seed: 1, Records: 600}), 200, 0)
+	indexes := &Timelines{views: p.views, extendLock: make(chan struct{}, 1)}
+	indexes.beginLive()
+	all := timeline.Range{From: replay.Position{Sequence: 1}}
+	for group := range groupsPerStep {
+		require.False(t, indexes.Live().Extent().StartsBefore(all.From), "a few groups are read one by one")
+		_, err := indexes.ForRange(t.Context(), fmt.Sprint("group-", group), all, time.Now())
+		require.NoError(t, err)
+	}
+	require.True(t, indexes.Live().Extent().StartsBefore(all.From))
 }

@@ -29,6 +29,9 @@ const (
 	// maxGroupVersion limits the groups that get an index of their own to those that are read in about indexingTime.
 	maxGroupVersion = 100_000
 
+	// groupsPerStep is the number of groups whose own indexes cost about as much as a step of the live one.
+	groupsPerStep = 32
+
 	// WarmUpDelay is the time after which the live index is extended in the
 	// background to cover warmUpRange. A takeover by this instance is likely to
 	// be over by then.
@@ -58,6 +61,7 @@ type Timelines struct {
 	views      *Views
 	lastCut    func() uint64                  // the newest record that is only in the archive
 	live       atomic.Pointer[timeline.Index] // ends with the current view
+	groupsRead atomic.Uint64                  // how many indexes of a group were begun
 	extendLock chan struct{}                  // a channel, so that waiting can be canceled
 }
 
@@ -174,6 +178,12 @@ func (t *Timelines) ofGroup(ctx context.Context, group string, from replay.Posit
 	x := cached(&t.views.cache, take, func(x *groupIndex) bool {
 		return x.fold.group == group && x.fold.sequence >= now.Since && x.Extent().StartsBefore(from)
 	})
+	if x == nil && t.groupsRead.Add(1)%groupsPerStep == 0 {
+		// Somebody goes through all groups. NATS scans the whole journal for each, so it is cheaper to read them together.
+		if err := t.extendForAWhile(ctx, t.Live(), from); err != nil || t.Live().Extent().StartsBefore(from) {
+			return nil, err
+		}
+	}
 	if x == nil {
 		f, err := t.views.beginGroup(ctx, group, now.Since, func(s snapshot.Snapshot) bool {
 			return s.Sequence <= now.sequence && from.Before(s.Sequence, s.Time)
