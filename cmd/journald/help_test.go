@@ -37,7 +37,7 @@ func TestHelp(t *testing.T) {
 		// The descriptions of Cobra's commands for completion contain their examples.
 		if !c.HasSubCommands() && !c.Hidden && c.Parent().Name() != "completion" {
 			require.NotEmpty(t, c.Long, words)
-			require.NotEmpty(t, c.Example, words)
+			require.True(t, c.Example != "" || c.IsAdditionalHelpTopicCommand(), words)
 		}
 	})
 }

@@ -150,6 +150,7 @@ func addSubcommands(p *cli.Process, root *cobra.Command, remote *cli.Remote) {
 	addCommands("operate", operate.Commands(remote)...)
 	addCommands("other", setup.Commands(remote)...)
 	addCommands("other", newVersion(p))
+	root.AddCommand(helpTopics()...)
 
 	root.SetHelpCommandGroupID("other")
 	root.SetCompletionCommandGroupID("other")

@@ -8,18 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDocumentation runs the example of docs/reference/scenarios.md, and checks that the
-// page has every verb.
+// TestDocumentation runs the example of `journald help scenarios`, and checks that the help has every verb.
 func TestDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/scenarios.md")
+	help, err := os.ReadFile("../../cmd/journald/topics/scenarios.txt")
 	require.NoError(t, err)
-	_, example, found := strings.Cut(string(page), "```yaml\n")
-	require.True(t, found)
-	example, _, _ = strings.Cut(example, "```")
-	s, err := Parse([]byte(example))
+	s, err := Parse([]byte(strings.Split(string(help), "\n\n")[1]))
 	require.NoError(t, err)
 	require.NoError(t, Run(t.Context(), s, Options{}))
 	for _, verb := range verbs() {
-		require.Contains(t, string(page), "`"+verb+"`")
+		require.Contains(t, string(help), "`"+verb+"`")
 	}
 }

@@ -34,8 +34,20 @@ func newReport(r *cli.Remote) *cobra.Command {
 		Long: "List for each component how well it was led in a range of time, the worst first.\n\n" +
 			"Downtime is the time without a leader, as in `journald replay --gaps`. Availability is the\n" +
 			"share of the known time with a leader, so unobserved time neither raises nor lowers it.\n" +
-			"A term ends with a failover if its leader has failed, and with a handover if it has stepped\n" +
-			"down as planned. If the journal does not tell which, the end is unclear.\n\n" +
+			"Nor does UNHEALTHY, the time in which the leader failed its checks or was in a crash loop.\n" +
+			"If journald does not know when a leader stopped, it prints bounds, such as 12s+ or ≤99.9%.\n" +
+			"For a job, read the number of failed runs, which count as failovers.\n\n" +
+			"A term ends with a failover for these causes:\n" +
+			"  expired           the leader stopped renewing its lease\n" +
+			"  lost              it reported that it had lost its lock\n" +
+			"  failed            it reported a failure, or crashed\n" +
+			"  unhealthy         it failed its checks\n" +
+			"  confirm-timeout   it never reported its address\n" +
+			"  no-successor      it stepped down, and nobody led for leaderlessAfter\n" +
+			"It ends with a handover if it was moved (transfer, balance, excluded, switchover) or stepped\n" +
+			"down by itself (released). Any other end, such as superseded, is unclear. A cause in Kubernetes\n" +
+			"takes precedence: rollout, eviction, deletion, crash, oom-kill, exit, node-not-ready or\n" +
+			"api-outage. A rollout or an eviction is a handover only if the leader released its lock.\n\n" +
 			"The exit code is 6 if the report lacks the beginning of the range. If --from is before the\n" +
 			"journal's first record, that part counts as unobserved. If the journal or the file ends\n" +
 			"before --to, the report ends there, says so, and exits with 0.",

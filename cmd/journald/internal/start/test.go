@@ -41,7 +41,8 @@ func newTest(p *cli.Process) *cobra.Command {
 		Use:   "test SCENARIO...",
 		Short: "Run scenarios: incidents in files, with their expected outcome",
 		Long: "Run scenario files, or all files of a directory: offline and on a virtual clock, with one\n" +
-			"line of output for each. A failure names the step, the expected and the actual value.\n\n" +
+			"line of output for each. A failure names the step, the expected and the actual value.\n" +
+			"`journald help scenarios` has the format.\n\n" +
 			"No server is needed without --backend. A scenario that a backend can't express is skipped,\n" +
 			"with the reason.\n\n" +
 			"Exit codes: 0 if all pass, 1 if one fails, 2 if one is invalid.",
