@@ -1,4 +1,4 @@
-# Targets for releases and generated files. docs/internals/releasing.md describes them.
+# Targets for releases and generated files. docs/internals/testing.md describes them.
 
 DIST ?= dist
 IMAGE ?= leader-journald

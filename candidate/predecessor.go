@@ -12,7 +12,7 @@ import (
 )
 
 // A candidate leaves a trace while it has managed terms. After a crash, the next process of its
-// name proves by that trace that the work has ended, and releases the terms (ADR 36).
+// name proves by that trace that the work has ended, and releases the terms.
 
 // traceID keeps a candidate without OnCrashed from vouching for work that needs that call.
 func (c *candidate) traceID(incarnation string) string {

@@ -1,6 +1,6 @@
 // Package journal defines the events of a leadership journal: one envelope, one
 // Go type for each kind of event, and the checks that an event must pass before
-// it is stored. docs/reference/events.md lists the kinds.
+// it is stored. docs/reference/api.md lists the kinds.
 //
 // An event is a CloudEvents 1.0 event in JSON structured mode. Its group, its
 // component and its kind determine its subject in the journal. Events are

@@ -25,7 +25,7 @@ type schema struct {
 
 // The manual lists each kind, and openapi.json has all of its members and a valid example.
 func TestDocumentedEvents(t *testing.T) {
-	page, err := os.ReadFile("../docs/reference/events.md")
+	page, err := os.ReadFile("../docs/reference/api.md")
 	require.NoError(t, err)
 	_, err = journal.Decode(regexp.MustCompile("(?s)```json\n(.*?)```").FindSubmatch(page)[1])
 	require.NoError(t, err, "the example of the envelope")

@@ -17,7 +17,7 @@ import (
 // members lists the required and the optional members of a kind.
 type members struct{ required, optional string }
 
-// kindMembers returns the members of each kind, as in docs/reference/events.md. Some are
+// kindMembers returns the members of each kind, as in docs/reference/api.md. Some are
 // optional for the decoder because their zero value is valid: a basis may be 0,
 // a retry may have no wait, and a target that never existed has no revision.
 func kindMembers() map[string]members {

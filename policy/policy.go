@@ -3,7 +3,7 @@
 //
 // A policy is stored in the journal as a whole, so that a replay judges old
 // records by the settings of their time. [Default] supplies the settings that a
-// configuration file omits. docs/internals/rules.md has the rules that read them.
+// configuration file omits. Package view has the rules that read them.
 package policy
 
 import (

@@ -1,5 +1,5 @@
 // Package view derives the current leaders from the journal, and decides on
-// elections, yields and alerts. docs/internals/rules.md lists the rules.
+// elections, yields and alerts. Tests cite a rule by the name that its comment gives it.
 //
 // The view is a state machine that only records can change. Even its own
 // decisions take effect by going through the journal:
@@ -23,7 +23,7 @@
 //
 // # Files by topic
 //
-// Each file begins with its rule, in the words of docs/reference/glossary.md. Most topics have both halves of a rule:
+// Each file begins with its rule, in the words of docs/guides/concepts.md. Most topics have both halves of a rule:
 // methods of recordApplier apply a record, and methods of decider propose one.
 //
 //	state         state, handover, view, watches, standings, snapshot, validate, hash, termindex, timestamp,

@@ -36,5 +36,5 @@
 // guarded object needs no create, and update only with onErase: reelect. An
 // observed one needs neither.
 //
-// The layouts are described in docs/reference/targets.md.
+// The layouts are described in docs/guides/targets.md.
 package k8s

@@ -14,5 +14,5 @@
 // nor those that a live Flink publishes. It marks a path where it has met such an
 // election, and stays away from it; see foreign.go.
 //
-// The layouts are described in docs/reference/targets.md.
+// The layouts are described in docs/guides/targets.md.
 package zk

@@ -171,7 +171,7 @@ func (c *byLock) report(l *life) {
 	}
 }
 
-// byCampaign follows docs/guides/any-language.md.
+// byCampaign follows docs/guides/lead-from-code.md.
 type byCampaign struct{ replicas }
 
 func (*byCampaign) configure(l *life) { l.isManaged = true }
@@ -203,7 +203,7 @@ func (c *byCampaign) report(l *life) {
 	}
 }
 
-// byEvents follows docs/reference/clients.md: a leader repeats its grant, and each event keeps its time until it is stored.
+// byEvents follows docs/reference/api.md: a leader repeats its grant, and each event keeps its time until it is stored.
 type byEvents struct{ replicas }
 
 func (*byEvents) episodes() []episode { return slices.Concat(commonEpisodes, electorEpisodes) }

@@ -19,11 +19,11 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// subjectRight is one subject of the table in docs/reference/rights.md.
+// subjectRight is one subject of the table in testdata/subjects.md.
 type subjectRight struct{ action, subject, roles string }
 
 func documentedSubjects(t *testing.T) (rights []subjectRight) {
-	text, err := os.ReadFile("../../docs/reference/rights.md")
+	text, err := os.ReadFile("testdata/subjects.md")
 	require.NoError(t, err)
 	const streams = ".{LEADERSHIP,KV_leaders,KV_alive,KV_seals,KV_journald-lease,OBJ_snapshots}`"
 	rows := regexp.MustCompile("(?m)^\\| (publish|subscribe) \\| `(.*)` \\| (.*) \\|$")

@@ -180,7 +180,7 @@ func TestTenantNamesARefusedCertificate(t *testing.T) {
 	})
 }
 
-// The permissions are those in docs/operations/infrastructure.md.
+// The permissions are those in docs/operations/own-nats.md.
 func TestTenantBehindALeafNode(t *testing.T) {
 	t.Parallel()
 	address := testenv.FreeAddresses(t, 1)[0]

@@ -68,5 +68,5 @@ func (t *Targets) ServiceConcerns() []api.Concern {
 		scope = fmt.Sprintf("%d of %d namespaces", len(t.services.Unreadable()), all)
 	}
 	detail := "the Services of " + scope + " can't be read, so their changes are not noticed; this instance's log has the cause"
-	return []api.Concern{{Name: "services", Severity: api.Warning, Instance: t.config.Instance, Detail: detail}}
+	return []api.Concern{{Name: api.FindingServices, Severity: api.Warning, Instance: t.config.Instance, Detail: detail}}
 }

@@ -60,8 +60,8 @@ func (n *Node) newExpiries() *expiries {
 		e.addAuthorities(key+".ca", clients[key].CA)
 	}
 
-	e.add("certificate", "kubernetes.kubeconfig", n.targets.KubernetesCertificate)
-	e.add("token", "kubernetes.kubeconfig", n.targets.KubernetesToken)
+	e.add(api.FindingCertificate, "kubernetes.kubeconfig", n.targets.KubernetesCertificate)
+	e.add(api.FindingToken, "kubernetes.kubeconfig", n.targets.KubernetesToken)
 	e.sample()
 	return e
 }
@@ -83,13 +83,13 @@ func (e *expiries) add(finding, key string, read func() (validity.Period, error)
 
 func (e *expiries) addCertificate(key, certificate, privateKey string) {
 	if certificate != "" {
-		e.add("certificate", key, tlsfile.ValidityOfPair(certificate, privateKey))
+		e.add(api.FindingCertificate, key, tlsfile.ValidityOfPair(certificate, privateKey))
 	}
 }
 
 func (e *expiries) addAuthorities(key, path string) {
 	if path != "" {
-		e.add("certificate", key, tlsfile.ValidityOfAuthorities(path))
+		e.add(api.FindingCertificate, key, tlsfile.ValidityOfAuthorities(path))
 	}
 }
 
@@ -98,7 +98,7 @@ func (e *expiries) addToken(key, path string) {
 	if path == "" {
 		return
 	}
-	e.add("token", key, func() (validity.Period, error) {
+	e.add(api.FindingToken, key, func() (validity.Period, error) {
 		text, err := utf8text.ReadSecret(path)
 		if err != nil {
 			return validity.Period{}, err

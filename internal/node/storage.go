@@ -18,20 +18,20 @@ const repairShownFor = 24 * time.Hour
 func (n *Node) storageConcerns() (concerns []api.Concern) {
 	instance := n.config.Settings.Instance
 	if known := n.Log.Damage(); len(known) > 0 {
-		damage := api.Concern{Name: "damage", Severity: api.Critical, Detail: n.describeDamage(known)}
+		damage := api.Concern{Name: api.FindingDamage, Severity: api.Critical, Detail: n.describeDamage(known)}
 		if !n.config.Settings.NATS.Embedded { // embedded members tell each other
 			damage.Instance = instance
 		}
 		concerns = append(concerns, damage)
 	}
 	if until := n.lastRepair.At.Add(repairShownFor); time.Now().Before(until) {
-		concerns = append(concerns, api.Concern{Name: "repair", Severity: api.Warning, Instance: instance, Detail: fmt.Sprintf(
+		concerns = append(concerns, api.Concern{Name: api.FindingRepair, Severity: api.Warning, Instance: instance, Detail: fmt.Sprintf(
 			"when %s started at %s, %s; check its disk and memory; this warning lasts until %s",
 			instance, n.lastRepair.At.Format(time.RFC3339), n.lastRepair.What, until.Format(time.RFC3339))})
 	}
 	for _, limit := range n.Log.ReachedLimits() {
 		concerns = append(concerns,
-			api.Concern{Name: "nats-limit", Severity: api.Warning, Instance: instance, Subject: limit.Stream, Detail: limit.Detail})
+			api.Concern{Name: api.FindingNATSLimit, Severity: api.Warning, Instance: instance, Subject: limit.Stream, Detail: limit.Detail})
 	}
 	return concerns
 }

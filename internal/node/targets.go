@@ -17,7 +17,7 @@ func (n *Node) targetConcerns() []api.Concern {
 		detail := fmt.Sprintf("this instance has no configuration file, but the journal has targets or managed elections from one "+
 			"(groups: %d); start it with --config, with an empty file to remove them", len(groups))
 		concerns = append(concerns, api.Concern{
-			Name: "configuration", Severity: api.Warning, Instance: n.config.Settings.Instance, Detail: detail,
+			Name: api.FindingConfiguration, Severity: api.Warning, Instance: n.config.Settings.Instance, Detail: detail,
 		})
 	}
 	if n.Projector.IsBucketWrong() {
@@ -26,7 +26,7 @@ func (n *Node) targetConcerns() []api.Concern {
 			severity = api.Critical
 		}
 		concerns = append(concerns, api.Concern{
-			Name: "bucket", Severity: severity,
+			Name: api.FindingBucket, Severity: severity,
 			Detail: "the bucket leaders stays wrong or can't be read; `journald diff` lists the keys, and the active instance's log has the cause",
 		})
 	}

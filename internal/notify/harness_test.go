@@ -32,7 +32,7 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// notification has the fields that docs/reference/receivers.md promises.
+// notification has the fields that docs/operations/monitoring.md promises.
 type notification struct {
 	Kind      string    `json:"kind"`
 	Sequence  uint64    `json:"sequence"`

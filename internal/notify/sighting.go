@@ -18,11 +18,11 @@ const (
 // lastsAfter returns the time for which a finding must be seen to be a trouble. It outlasts what a restart causes.
 func lastsAfter(name string) time.Duration {
 	switch name {
-	case "members", "copies", "catch-up", "fold":
+	case api.FindingMembers, api.FindingCopies, api.FindingCatchUp, api.FindingFold:
 		return restartTime
-	case "observers", "archive": // a new active instance has to catch up with them
+	case api.FindingObservers, api.FindingArchive: // a new active instance has to catch up with them
 		return 2 * time.Minute
-	case "active", "projector", "leases", "appends", "notifications": // NATS elects, and another instance takes over
+	case api.FindingActive, api.FindingProjector, api.FindingLeases, api.FindingAppends, api.FindingNotifications: // NATS elects, and another instance takes over
 		return 30 * time.Second
 	}
 	return 15 * time.Second
@@ -72,8 +72,8 @@ func (s *sighting) hasLasted() bool { return s.any.total >= lastsAfter(s.Name) |
 
 func (s *sighting) isCritical() bool {
 	after := lastsAfter(s.Name)
-	if s.Name == "members" { // no rolling restart takes the majority away
-		after = lastsAfter("log")
+	if s.Name == api.FindingMembers { // no rolling restart takes the majority away
+		after = lastsAfter(api.FindingLog)
 	}
 	return s.Severity == api.Critical && s.critical.total >= after
 }

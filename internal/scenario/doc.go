@@ -4,7 +4,7 @@
 // A scenario runs the real view, decisions and projector core with a virtual
 // clock, a journal in memory, and targets that can fail, hang, be changed by
 // others or be lost. Time moves only in `advance`, so a run takes milliseconds
-// and always gives the same result. The invariants of docs/internals/rules.md are
+// and always gives the same result. The invariants of docs/internals/design.md are
 // checked after every step.
 //
 // With authority: backend, targets without observe: true are guarded. The

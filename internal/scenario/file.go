@@ -34,7 +34,7 @@ import (
 //	  - expect: {view: {rest: {candidate: a}}}
 //
 // Each step is a map with a single key, its verb. A verb sends an event,
-// changes the simulated environment, or asserts a state. docs/reference/scenarios.md
+// changes the simulated environment, or asserts a state. `journald help scenarios`
 // describes the format. Use [Parse] or [LoadFile] to create a Scenario, and
 // [Run] to run it.
 type Scenario struct {

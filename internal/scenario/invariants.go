@@ -13,7 +13,7 @@ import (
 )
 
 // Besides its own expectations, every scenario checks the guarantees that
-// journald makes for any input (docs/internals/rules.md). This file checks these:
+// journald makes for any input (docs/internals/design.md). This file checks these:
 //
 //	MonotonicEpoch     the epoch of a component never falls
 //	IdempotentFold     an event that is delivered twice takes effect once

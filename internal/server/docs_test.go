@@ -10,7 +10,7 @@ import (
 )
 
 func TestEachProblemCodeIsDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/reference/http-conventions.md")
+	text, err := os.ReadFile("../../docs/reference/api.md")
 	require.NoError(t, err)
 	page := string(text)
 	var files []string

@@ -138,9 +138,9 @@ func (c *readinessCheck) statusSymbol() string {
 // start. A rollout that went on earlier would leave too few current copies.
 func (s *Server) checkLocalCopies() readinessCheck {
 	if err := s.opts.Cluster.CopiesError(); err != nil {
-		return readinessCheck{name: "catch-up", detail: err.Error()}
+		return readinessCheck{name: api.FindingCatchUp, detail: err.Error()}
 	}
-	return readinessCheck{name: "catch-up", ok: true, detail: "the local copies have caught up since the start"}
+	return readinessCheck{name: api.FindingCatchUp, ok: true, detail: "the local copies have caught up since the start"}
 }
 
 // checkLog fails if the journal is unreachable. A journal that is filling up
@@ -149,14 +149,14 @@ func (s *Server) checkLog() readinessCheck {
 	size, err := s.service.Size()
 	if err != nil {
 		s.log.Debug("the log can't be reached", "error", err)
-		return readinessCheck{name: "log", detail: "can't be reached" + s.connectionFault()}
+		return readinessCheck{name: api.FindingLog, detail: "can't be reached" + s.connectionFault()}
 	}
 
 	// The view may have newer records than the last sample of the journal's
 	// size.
 	newest := max(size.Last, s.opts.Projector.Status().Applied)
 	c := readinessCheck{
-		name:    "log",
+		name:    api.FindingLog,
 		subject: "size",
 		ok:      true,
 		detail:  fmt.Sprintf("newest record %d, %d of %d bytes", newest, size.Bytes, size.MaxBytes),
@@ -192,7 +192,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 		if err := s.opts.AppendObstacle(); err != nil {
 			stopsElections := errors.Is(err, disk.ErrMajorityFull) || (s.opts.Cluster == nil && errors.Is(err, journal.ErrNoSpace))
 			c := readinessCheck{
-				name:       "appends",
+				name:       api.FindingAppends,
 				isOptional: true,
 				isCritical: stopsElections,
 				detail:     "nothing can be stored: " + err.Error() + fullDiskAdvice(err),
@@ -206,7 +206,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 
 	since := s.service.AppendsFailSince()
 	if since.IsZero() {
-		return readinessCheck{name: "appends", ok: true, detail: "none has timed out lately"}
+		return readinessCheck{name: api.FindingAppends, ok: true, detail: "none has timed out lately"}
 	}
 	cause := "is a disk full, or has the cluster no majority? See journald's log. " +
 		"Once there is space on the disk, journald exits and has to be restarted"
@@ -214,7 +214,7 @@ func (s *Server) checkAppends(report *status.Report) readinessCheck {
 		cause = "the cluster has no majority"
 	}
 	return readinessCheck{
-		name:       "appends",
+		name:       api.FindingAppends,
 		isOptional: true,
 		detail:     "nothing could be stored since " + since.UTC().Format(time.RFC3339) + ": " + cause,
 	}
@@ -243,16 +243,16 @@ func (s *Server) checkViewCaughtUp() readinessCheck {
 	status := s.opts.Projector.Status()
 	if !status.CaughtUp {
 		return readinessCheck{
-			name:   "fold",
+			name:   api.FindingFold,
 			detail: fmt.Sprintf("catching up, at record %d", status.Applied),
 		}
 	}
 	if age := s.service.ViewAge(); age > service.MaxViewAge {
 		detail := fmt.Sprintf("at record %d, without newer ones for %s", status.Applied,
 			age.Round(time.Second))
-		return readinessCheck{name: "fold", detail: detail}
+		return readinessCheck{name: api.FindingFold, detail: detail}
 	}
-	return readinessCheck{name: "fold", ok: true, detail: fmt.Sprintf("at record %d", status.Applied)}
+	return readinessCheck{name: api.FindingFold, ok: true, detail: fmt.Sprintf("at record %d", status.Applied)}
 }
 
 // reportViewHash reports the sequence and the hash of the view, so that they
@@ -276,13 +276,13 @@ func (s *Server) checkProjectorRole() readinessCheck {
 	switch {
 	case status.Active:
 		return readinessCheck{
-			name:   "projector",
+			name:   api.FindingProjector,
 			ok:     true,
 			detail: fmt.Sprintf("this instance acts, takeover %d", status.Takeover),
 		}
 	case status.TakeoverError != nil:
 		return readinessCheck{
-			name:       "projector",
+			name:       api.FindingProjector,
 			isOptional: true,
 			detail: fmt.Sprintf(
 				"no instance is active, takeover %d: this one can't store its takeover; see its log",
@@ -290,7 +290,7 @@ func (s *Server) checkProjectorRole() readinessCheck {
 		}
 	}
 	return readinessCheck{
-		name:   "projector",
+		name:   api.FindingProjector,
 		ok:     true,
 		detail: fmt.Sprintf("this instance stands by, takeover %d", status.Takeover),
 	}
@@ -299,7 +299,7 @@ func (s *Server) checkProjectorRole() readinessCheck {
 // checkDurability reports whether acknowledged events are known to be on disk.
 func (s *Server) checkDurability() readinessCheck {
 	verified, detail := s.opts.Durability()
-	return readinessCheck{name: "durability", ok: verified, isOptional: true, detail: detail}
+	return readinessCheck{name: api.FindingDurability, ok: verified, isOptional: true, detail: detail}
 }
 
 // checkTargets reports problems with the targets in which leaders are

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"github.com/leadership-journal/journald/internal/api"
+
 	"cmp"
 	"context"
 	"fmt"
@@ -35,7 +37,7 @@ func (s *Server) checkRecords(ctx context.Context) readinessCheck {
 			newest = parked[len(parked)-1].Sequence
 		}
 	})
-	c := readinessCheck{name: "records", ok: true, isOptional: true, detail: "all can be read"}
+	c := readinessCheck{name: api.FindingRecords, ok: true, isOptional: true, detail: "all can be read"}
 	if total == 0 {
 		return c
 	}

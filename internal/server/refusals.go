@@ -47,7 +47,7 @@ func (s *Server) addRefusals(list *findings.List, scope groupsScope) {
 	for _, r := range s.service.LastingRefusals(scope.part) {
 		if cmp.Or(scope.group, r.Group) == r.Group && cmp.Or(scope.component, r.Component) == r.Component {
 			list.Findings = append(list.Findings, findings.Finding{
-				Severity: api.Warning, Name: findings.RefusedName, Group: r.Group, Component: r.Component, Says: r.String(), Since: r.First,
+				Severity: api.Warning, Name: findings.Refused, Group: r.Group, Component: r.Component, Says: r.String(), Since: r.First,
 			})
 		}
 	}

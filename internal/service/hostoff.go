@@ -16,7 +16,7 @@ import (
 )
 
 // An operator who knows that a host is off is a witness like any other, and
-// releases the term in its holder's place (ADR 36).
+// releases the term in its holder's place.
 
 func isTestimony(e *journal.Event) bool {
 	d, ok := e.Data.(*journal.Release)

@@ -34,7 +34,7 @@ func (o *otherJournal) concerns(instance string) []api.Concern {
 	if o.noticedAt.IsZero() || time.Since(o.noticedAt) >= otherJournalShownFor {
 		return nil
 	}
-	return []api.Concern{{Name: "other-journal", Severity: api.Warning, Instance: instance, Detail: fmt.Sprintf(
+	return []api.Concern{{Name: api.FindingOtherJournal, Severity: api.Warning, Instance: instance, Detail: fmt.Sprintf(
 		"a client was last served at %s from records that this journal lacks; unless you have restored or replaced it, "+
 			"journald runs or has run on a wrong, empty or old data directory", o.servedAt.UTC().Format(time.RFC3339))}}
 }

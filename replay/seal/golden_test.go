@@ -115,7 +115,7 @@ view 5feceb66
 }
 
 func TestVectorInTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/verification.md")
+	page, err := os.ReadFile("../../docs/guides/audit.md")
 	require.NoError(t, err)
 	vector := regexp.MustCompile(`(\{"sequence".*\n)\n(.*)\n\n(.*)\n\n((?s:.*?)— .*\n)`).FindStringSubmatch(string(page))
 	line, hashed, key, note := vector[1], vector[2], vector[3], vector[4]

@@ -18,45 +18,36 @@ import (
 // lines of a comment.
 var citation = regexp.MustCompile(`(?i:\b(rule|invariant))\s+(?:(?://|#)\s*)?([A-Z][A-Za-z]+)\b`)
 
-// TestCitedRulesExist checks that docs/internals/rules.md has every rule and
-// invariant that code, tests and scenarios cite, and that a test or scenario
-// cites each of them.
+// A rule is stated in a comment of the source, and an invariant in docs/internals/design.md. Tests and scenarios
+// cite each of them, and no others.
 func TestCitedRulesExist(t *testing.T) {
 	root := os.DirFS(filepath.Join("..", ".."))
-	documented := documentedRules(t, root)
-	require.NotEmpty(t, documented)
-
-	tested := map[string]bool{}
+	stated, tested := invariants(t, root), map[string]bool{}
 	for name, text := range sources(t, root) {
 		for _, c := range citation.FindAllStringSubmatch(text, -1) {
-			rule := strings.ToLower(c[1]) + " " + c[2]
-			require.Contains(t, documented, rule, "%s cites it, docs/internals/rules.md does not have it", name)
-			if path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go") {
-				tested[rule] = true
+			switch kind := strings.ToLower(c[1]); {
+			case path.Ext(name) != ".go" || strings.HasSuffix(name, "_test.go"):
+				tested[kind+" "+c[2]] = true
+			case kind == "rule":
+				stated[kind+" "+c[2]] = true
+			default:
+				require.Contains(t, stated, kind+" "+c[2], name)
 			}
 		}
 	}
-	for _, rule := range documented {
-		require.Contains(t, tested, rule, "no test or scenario cites it")
-	}
+	require.ElementsMatch(t, slices.Collect(maps.Keys(stated)), slices.Collect(maps.Keys(tested)), "A is stated, and B is tested")
 }
 
-// documentedRules returns the bold names in docs/internals/rules.md.
-func documentedRules(t *testing.T, root fs.FS) (rules []string) {
+func invariants(t *testing.T, root fs.FS) map[string]bool {
 	t.Helper()
-	text, err := fs.ReadFile(root, "docs/internals/rules.md")
+	text, err := fs.ReadFile(root, "docs/internals/design.md")
 	require.NoError(t, err)
-	decisions, invariants, found := strings.Cut(string(text), "\n## Invariants\n")
-	require.True(t, found)
-	bold := regexp.MustCompile(`\*\*([A-Z][A-Za-z]+)\*\*`)
-	for kind, section := range map[string]string{"rule": decisions, "invariant": invariants} {
-		for _, name := range bold.FindAllStringSubmatch(section, -1) {
-			rules = append(rules, kind+" "+name[1])
-		}
+	names := map[string]bool{}
+	for _, row := range regexp.MustCompile(`(?m)^\| \*\*(\w+)\*\*`).FindAllStringSubmatch(string(text), -1) {
+		names["invariant "+row[1]] = true
 	}
-	slices.Sort(rules)
-	require.Equal(t, slices.Compact(slices.Clone(rules)), rules, "each name is documented once")
-	return rules
+	require.NotEmpty(t, names)
+	return names
 }
 
 // sources returns the Go files, the scenarios and the view's stories by name.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
+
+	"github.com/leadership-journal/journald/test/testenv/docpage"
 )
 
 // TestEachSectionHasATest fails for a section with commands that is missing from
@@ -64,8 +66,8 @@ func TestEachGuaranteeNamesATest(t *testing.T) {
 var commandBlock = regexp.MustCompile("(?m)^ *```(console|sh|bash|shell)$")
 
 func sectionsWithCommands(page string) (headings []string) {
-	for section := range strings.SplitSeq(strings.TrimPrefix(page, "# "), "\n## ") {
-		if heading, body, _ := strings.Cut(section, "\n"); commandBlock.MatchString(body) {
+	for heading, body := range docpage.Sections(page) {
+		if commandBlock.MatchString(body) {
 			headings = append(headings, heading)
 		}
 	}

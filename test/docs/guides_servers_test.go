@@ -28,7 +28,7 @@ func TestZooKeeper(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, "PATH="+s.Run(`printf %s "$PATH"`)+":/usr/share/zookeeper/bin")
 	s.Replace = []string{s.Expand("127.0.0.1:2181"), testenv.ZooKeeper(t).Addr(0)}
-	s.Follow(page(t, "guides/publish-to-zookeeper"))
+	s.Follow(page(t, "guides/targets", "ZooKeeper"))
 }
 
 func TestAudit(t *testing.T) {
@@ -37,7 +37,7 @@ func TestAudit(t *testing.T) {
 	fill(s, 2)
 	follow(s, "kill %1", "journald serve &")                                        // a stop makes a checkpoint
 	s.Replace = []string{`--from "2026-07 UTC" --to "2026-08 UTC"`, "--from seq:1"} // the journal is younger
-	s.Follow(page(t, "guides/audit"))
+	s.Follow(page(t, "guides/audit", "Keep a checkpoint and verify", "Check a month", "Keys"))
 }
 
 // The test writes Patroni's keys. With make interop, test/integrations/observe runs the same
@@ -58,10 +58,10 @@ func TestPatroni(t *testing.T) {
 	s.Replace = []string{"http://etcd-1:2379", etcd.URL(), "history.json", "patroni-history.json"}
 	put("initialize", "1", 0)
 	promote("pg-1")
-	s.Follow(page(t, "guides/patroni", "Observe the clusters"))
+	s.Follow(page(t, "guides/observe", "Observe the clusters"))
 	etcd.Send(http.MethodPost, "/v3/lease/revoke", `{"ID": 1}`)
 	promote("pg-2")
-	s.Follow(page(t, "guides/patroni", "After a failover", "Earlier failovers"))
+	s.Follow(page(t, "guides/observe", "After a failover", "Earlier failovers"))
 }
 
 func TestSecurity(t *testing.T) {
@@ -73,18 +73,18 @@ func TestSecurity(t *testing.T) {
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=https://127.0.0.1:8086"),
 		"JOURNALD_CA_FILE=tls.crt", "JOURNALD_TOKEN_FILE=alice.token")
 	s.Follow(page(t, "operations/security", "An agent"))
-	s.Follow(page(t, "reference/access-control", "Verified senders"))
+	s.Follow(page(t, "operations/security", "Verified senders"))
 	require.Contains(t, s.Run("cat journal.jsonl"), `"principal":"token:web-1"`)
 	require.Contains(t, s.Run("cat journal.jsonl"), `"authorkey":"token:alice+`)
 
-	s.Follow(page(t, "reference/nats", "Servers of your own"))
+	s.Follow(page(t, "operations/own-nats", "An account for each identity"))
 	require.Contains(t, s.Run("cat accounts.conf"), "NATS_PASSWORD_TOKEN_ALICE")
 }
 
 func TestTwoTeams(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, s.Expand("JOURNALD_SERVER=http://127.0.0.1:8086"))
-	s.Follow(page(t, "reference/access-control", "Two teams"))
+	s.Follow(page(t, "operations/security", "Two teams"))
 	require.NotContains(t, s.Run("journald get leaders --token-file bank.token"), "shop")
 }
 
@@ -97,7 +97,6 @@ func TestBackup(t *testing.T) {
 	s.Await("journald status", "Archive: …, 0s behind…")
 	s.Follow(page(t, "operations/backup", "Rehearse a restore"))
 	follow(s, "kill %2")
-	s.Follow(page(t, "reference/archive", "Check the archive"))
 	s.Follow(page(t, "operations/backup", "Restore a backup"))
 
 	follow(s, "kill %3")
@@ -110,7 +109,7 @@ func TestBackup(t *testing.T) {
 func TestAnyLanguage(t *testing.T) {
 	s := newShell(t)
 	serve(s)
-	s.Follow(page(t, "guides/any-language"))
+	s.Follow(page(t, "guides/lead-from-code", "Any language"))
 
 	s.Link(root + "examples")
 	s.Env = append(s.Env, testenv.PythonPath(t, root))
@@ -149,9 +148,9 @@ func TestGuidesShareOneServer(t *testing.T) {
 
 	for _, steps := range [][]docpage.Step{
 		docpage.Read(t, root+"README.md", "Try it"),
-		page(t, "guides/getting-started"),
+		firstSteps(t),
 		page(t, "guides/report-a-lock"),
-		page(t, "guides/any-language"),
+		page(t, "guides/lead-from-code", "Any language"),
 		page(t, "guides/run-a-program", "Start", "Health checks", "Clean up"),
 		page(t, "guides/run-a-cron-job"),
 	} {
@@ -164,12 +163,11 @@ func TestOperations(t *testing.T) {
 	s := newShell(t)
 	s.Env = append(s.Env, longLease)
 	s.Follow(page(t, "guides/getting-started", "Start the server", "Publish a leader", "Fail over", "If you have no election yet"))
-	s.Follow(page(t, "operations/monitoring"))
+	s.Follow(page(t, "operations/monitoring", "Check everything"))
 	s.Follow(page(t, "operations/maintenance", "Move leadership"))
-	s.Follow(page(t, "reference/command-line", "Scripts"))
+	s.Follow(page(t, "guides/history", "Scripts"))
 	s.Follow(page(t, "operations/maintenance",
-		"Announcing a stop", "Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a candidate"))
-	s.Follow(page(t, "operations/on-call"))
+		"Announcing a stop", "Exclude a candidate, or pause a group", "Drain", "Schedule a transfer", "Retire a service"))
 	s.Await("journald history jobs/worker", "… worker-3 …\n… worker-2 …\n… worker-1 …")
 }
 
@@ -200,14 +198,13 @@ func TestHistory(t *testing.T) {
 	journald export | gzip > journal.jsonl.gz`)
 	s.Replace = []string{"2026-08-01T03:00:00Z", began, "2026-08-01T03:12:00Z", now(), "2026-08-01T04:00:00Z", now()}
 	s.Replace = append(s.Replace, "report --from 24h", "report --from "+began, "--gaps --from 24h", "--gaps --from "+began) // the journal is younger
-	steps := page(t, "guides/explain-a-failover")
+	steps := page(t, "guides/history", "Find the failover", "Ask why", "See each step", "Try another policy")
 	for i := range steps {
 		if start, _, found := strings.Cut(steps[i].Text, " since "); found {
 			steps[i].Text = start + " …" // the sequences are examples
 		}
 	}
 	s.Follow(steps)
-	s.Follow(page(t, "reference/history"))
 	s.Await("journald replay --file journal.jsonl.gz --summary", "flink-prod/restserver…")
 }
 
@@ -241,8 +238,8 @@ func TestConfiguration(t *testing.T) {
 
 func TestAgent(t *testing.T) {
 	s := newShell(t)
-	s.Follow(page(t, "guides/agent", "Start the server", "Start an agent"))
-	steps := page(t, "guides/agent", "A program with its own election")
+	s.Follow(page(t, "guides/lead-from-code", "Server", "Start an agent"))
+	steps := page(t, "guides/lead-from-code", "Only health checks")
 	s.Follow(steps[:1])
 	s.Replace = []string{"/var/druid", s.Dir}
 	s.Write("agent.yaml", s.Run("cat agent.yaml")) // with this test's disk and addresses
@@ -265,7 +262,7 @@ func TestExport(t *testing.T) {
 		"history.json", "patroni-history.json",
 		"2026-08-01T00:00:00Z", time.Now().UTC().Format(time.RFC3339Nano),
 	}
-	s.Follow(page(t, "reference/export"))
+	s.Follow(page(t, "guides/audit", "Export and import", "Logs of other systems"))
 
 	require.Contains(t, s.Run("gunzip < july.jsonl.gz"), "http://web-1:8080")
 	require.NotContains(t, s.Run("cat for-auditors.jsonl"), "http://web-1:8080")
@@ -277,8 +274,6 @@ func TestExport(t *testing.T) {
 func TestScenarios(t *testing.T) {
 	s := newShell(t)
 	serve(s)
-	s.Link(root + "test")
-	s.Replace = []string{"GROUP", "demo", "scenarios/*", "scenarios/publish"} // make test runs them all
-	s.Follow(page(t, "reference/scenarios"))
+	s.Run("journald replay --as-scenario demo --from -1h --name incident > incident.yaml && journald test -v incident.yaml")
 	require.Contains(t, s.Run("cat incident.yaml"), "http://web-1:8080")
 }

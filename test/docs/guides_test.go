@@ -51,12 +51,18 @@ func serve(s *docpage.Shell) {
 
 func TestDemos(t *testing.T) {
 	s := newShell(t)
-	s.Follow(page(t, "reference/command-line", "Demos"))
+	s.Run("journald demo && journald demo failover")
 	require.Contains(t, s.Run("journald demo flink"), "jm-1 has led since")
 	require.Contains(t, s.Run("journald demo druid"), "overlord-1 has led since")
 }
 
-func TestGettingStarted(t *testing.T) { newShell(t).Follow(page(t, "guides/getting-started")) }
+// firstSteps returns the part of the tutorial that needs nothing but journald.
+func firstSteps(t *testing.T) []docpage.Step {
+	return page(t, "guides/getting-started",
+		"Start the server", "Publish a leader", "Fail over", "If you have no election yet", "Kill the leader", "Clean up")
+}
+
+func TestGettingStarted(t *testing.T) { newShell(t).Follow(firstSteps(t)) }
 
 // A reader may start the server of a guide while make run is still running.
 func TestSecondServer(t *testing.T) {

@@ -21,11 +21,11 @@ import (
 const httpIntroduction = `# HTTP routes
 
 [openapi.json](../../internal/server/assets/openapi.json), which each instance also serves, has the parameters, fields and sample answers of
-these routes. [HTTP conventions](http-conventions.md) has the common rules and the errors.
+these routes. [API](api.md) has the common rules and the errors.
 
 With access control on, the sender needs the [right](../operations/security.md#roles) in the last column, for the group and component that
 the path names. "Filtered" means that the answer has only what the sender may read. "By event" means that the right
-[is checked](rights.md) for each event or command in the request or the answer. The health probes are public, although their
+is checked for each event or command in the request or the answer. The health probes are public, although their
 verbose answer names the cluster's members.
 
 | route | purpose | right |

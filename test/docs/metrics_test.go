@@ -22,7 +22,7 @@ import (
 const metricsIntroduction = `# Metrics
 
 Each instance serves these metrics at /metrics, beside the Go and process metrics. The
-[alert rules](alerts.md) build on them. [metrics.maxSeries](configuration.md#general)
+[alert rules](../operations/runbook.md) build on them. [metrics.maxSeries](configuration.md#general)
 limits how many components and targets get their own series. The rest
 are left out, or summed up under the label value "other", except for their critical alerts.
 

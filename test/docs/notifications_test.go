@@ -25,7 +25,7 @@ func TestNotifications(t *testing.T) {
 
 	s := newShell(t)
 	s.Replace = []string{"https://hooks.slack.com", slack.URL}
-	s.Follow(page(t, "operations/notifications"))
+	s.Follow(page(t, "operations/monitoring", "Add a receiver"))
 	require.Contains(t, chat.String(), "This is a test of the receiver ops")
 	s.Await("journald status", "ops slack ok")
 	s.Run("journald publish grant demo/web candidate=web-1 session=S1")

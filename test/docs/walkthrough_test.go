@@ -27,18 +27,20 @@ func TestWalkthrough(t *testing.T) {
 		install.Dir, install.Env, install.Stderr = root, append(os.Environ(), "GOBIN="+bin), t.Output()
 		require.NoError(t, install.Run())
 	}
-	follow := func(headings ...string) { s.Follow(page(t, "guides/walkthrough", headings...)) }
+	follow := func(headings ...string) { s.Follow(page(t, "guides/getting-started", headings...)) }
 	const version = "kubectl -n default get configmap shop-leaders -o jsonpath='{.metadata.resourceVersion}'"
 
-	follow("Start journald", "Publish a leader")
+	follow("With real targets")
+	steps := page(t, "guides/getting-started", "Send a stale event")
+	s.Follow(steps[:2])
 	before := s.Run(version)
-	follow("Send a stale event")
+	s.Follow(steps[2:])
 	s.Run("journald diff shop")
 	require.Equal(t, before, s.Run(version), "a stale event has caused a write")
-	follow("Erase the entry", "Report from a service", "Fail a health check", "Replay and verify")
+	follow("Erase the entry", "Fail a health check", "Replay and verify")
 	count := func(kind string) int { return len(strings.Fields(s.Run("journald get events -o name --kind " + kind))) }
 	require.Equal(t, 2, count("join")-count("leave"), "a candidate without a running publisher would go silent")
-	follow("Clean up")
+	follow("Remove the targets")
 }
 
 func TestReportALock(t *testing.T) {

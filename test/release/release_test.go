@@ -51,7 +51,7 @@ func TestRelease(t *testing.T) {
 	s.Run(`(cd "$SOURCE" && git -c safe.directory="$SOURCE" ls-files -z --cached --others --exclude-standard |
 			tar -c --null --ignore-failed-read -T -) | tar -x --no-same-owner
 		git init -q && git add . && git -c user.name=test -c user.email=test@localhost commit -qm copy`)
-	s.Follow(docpage.Read(t, root+"docs/internals/releasing.md", "Build"))
+	s.Follow(docpage.Read(t, root+"docs/internals/testing.md", "Build a release"))
 	require.Empty(t, s.Run("git status --porcelain"))
 	s.Run("git tag v0.1.0 && mkdir unpacked && tar -C unpacked -xf " + prefix + ".tar.gz")
 	s.Run(`. /etc/os-release && unshare --mount mmdebstrap --quiet --variant=essential \
@@ -117,5 +117,5 @@ func testGitURL(t *testing.T, checkout string) {
 		"GOMODCACHE="+t.TempDir(), "GOPRIVATE=", "REPOSITORY=file://"+checkout, "CLONE="+checkout)
 	s.Follow(docpage.Read(t, install, "From a git URL"))
 	require.Regexp(t, `journald v0\.1\.0\s`, s.Run("bin/journald version"))
-	s.Follow(docpage.Read(t, root+"docs/guides/go-service.md", "Server", "Go"))
+	s.Follow(docpage.Read(t, root+"docs/guides/lead-from-code.md", "Server", "Go"))
 }

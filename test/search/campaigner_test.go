@@ -10,7 +10,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// campaigner runs the loop of docs/guides/any-language.md, on the route campaign.
+// campaigner runs the loop of docs/guides/lead-from-code.md, on the route campaign.
 type campaigner struct {
 	poller
 	cursor   string

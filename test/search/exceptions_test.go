@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// exception is a case that docs/reference/guarantees.md or elections.md takes out of a promise.
+// exception is a case that docs/reference/guarantees.md or docs/guides/report-a-lock.md takes out of a promise.
 type exception string
 
 const (

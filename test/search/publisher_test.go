@@ -9,7 +9,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// publisher sends the events of docs/reference/clients.md, and neither joins nor sends heartbeats. Against the advice there it
+// publisher sends the events of docs/reference/api.md, and neither joins nor sends heartbeats. Against the advice there it
 // does not wait for one request before it sends the next, so a revoke can overtake its grant. It takes no orders.
 type publisher struct {
 	*replica

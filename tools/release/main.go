@@ -1,5 +1,5 @@
 // Command release builds the files of a release from a checkout. It publishes
-// nothing. See docs/internals/releasing.md.
+// nothing. See docs/internals/testing.md.
 //
 //	release -version 0.1.0 -platforms "linux/amd64 darwin/arm64" [ARTIFACT...]
 //

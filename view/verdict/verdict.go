@@ -2,8 +2,7 @@
 // of an acknowledgement with them, and need not compile package view for that.
 package verdict
 
-// Verdict is the result of applying a record. docs/internals/rules.md describes all
-// verdicts.
+// Verdict is the result of applying a record.
 type Verdict string
 
 // The possible results of applying a record.

@@ -85,7 +85,8 @@ spec:
             summary: "The job {{ $labels.group }}/{{ $labels.component }} has not done its work"
             description: >-
               A run has failed or hangs, scheduled runs keep failing to start, or a success is overdue. `journald check
-              {{ $labels.group }}` has the cause and the next command. The next successful run ends the alert.
+              {{ $labels.group }}` has the cause and the next command. Read the job's log before you repeat the run. The next
+              successful run ends the alert.
         - alert: TwoLocks
           expr: 'max without (name) (journald:alerts_open{name="TwoLocks"})'
           labels: {severity: warning}
@@ -121,7 +122,8 @@ spec:
             components: *shared
             description: >-
               Both may be working as the leader. `journald check {{ $labels.group }}` names them. Look at the lock itself,
-              and stop the process that has lost it.
+              and stop the process that has lost it. The alert can stay open for 90 s after that. If NoLeader then fires, also restart the
+              true holder, or journald may take five minutes to accept it.
         - alert: LowEpoch
           expr: 'max without (name) (journald:alerts_open{name="LowEpoch"})'
           labels: {severity: critical}
@@ -210,7 +212,8 @@ spec:
             description: >-
               {{ $labels.instance }} finds that records which it has already read are missing from the journal, or that the last sequence
               number has gone down. The storage lost acknowledged writes, or was reset to an older state. Stop relying on this journal's
-              elections, keep the data directories, and follow the manual's section on damaged files. `journald verify` lists the faults.
+              elections, keep the data directories, and follow "Damaged files" in docs/operations/backup.md.
+              `journald verify` lists the faults.
         - alert: SealingStalled
           expr: delta(journald_checkpoint_sequence[15m]) == 0 and delta(journald_log_last_sequence[15m]) > 0
           for: 5m
@@ -268,7 +271,8 @@ spec:
             components: *shared
             description: >-
               No other candidate is eligible, or the component has reached maxYields. `journald transfer {{ $labels.group }}/{{
-              $labels.component }} --dry-run --reason ...` lists the reason for each candidate.
+              $labels.component }} --dry-run --reason ...` lists the reason for each candidate. If all fail the same check, repair their
+              shared dependency. If a standby is healthy or has no checks, transfer to it.
         - alert: ObserversSilent
           expr: 'max without (name) (journald:alerts_open{name="ObserversSilent"})'
           labels: {severity: warning}
@@ -302,7 +306,8 @@ spec:
             components: *shared
             description: >-
               The target has named a former leader or nobody for a minute, or refuses writes. journald may lack a right, or the target may
-              belong to another journal. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause.
+              belong to another journal. `journald describe {{ $labels.group }}/{{ $labels.component }}` has the cause. After a reinstall,
+              run `journald adopt`.
         - alert: SoleUnhealthy
           expr: 'max without (name) (journald:alerts_open{name="SoleUnhealthy"})'
           labels: {severity: critical}

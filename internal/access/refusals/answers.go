@@ -52,7 +52,7 @@ func (t *Tracker) Concerns() []api.Concern {
 		return nil
 	}
 	return []api.Concern{{
-		Name: "refusals", Severity: api.Warning,
+		Name: api.FindingRefusals, Severity: api.Warning,
 		Detail: "journald keeps refusing clients for " + joinCauses(lasting) + "; `journald check` names those that you may see",
 	}}
 }

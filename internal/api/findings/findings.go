@@ -44,12 +44,6 @@ type List struct {
 	Led        int `json:"led,omitzero"`
 }
 
-// MuteName is the name under which [List.Muted] has a mute itself.
-const MuteName = "Muted"
-
-// RefusedName is that of the finding about one client that keeps being refused. Its group is empty if that is not known.
-const RefusedName = "Refused"
-
 // AddOwn adds faults of journald itself.
 func (l *List) AddOwn(concerns ...api.Concern) {
 	for _, c := range concerns {
@@ -66,7 +60,7 @@ func (l *List) Sort() {
 		switch {
 		case f.Group == "":
 			return 0
-		case isAboutLoss(f.Name), f.Name == "LeaseExpired", f.Name == "ReportsStopped", f.Name == view.AlertNoSuccessor:
+		case isAboutLoss(f.Name), f.Name == LeaseExpired, f.Name == ReportsStopped, f.Name == view.AlertNoSuccessor:
 			return 1
 		}
 		return 2

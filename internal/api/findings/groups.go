@@ -27,9 +27,9 @@ func (l *List) AddGroup(g *api.GroupRow) {
 	j.addAlerts("", g.Alerts, "")
 	j.addUnobserved()
 	if g.Paused && g.PausedTill.IsZero() {
-		j.warn("Paused", "", "there is no failover until it is resumed")
+		j.warn(Paused, "", "there is no failover until it is resumed")
 	} else if g.Paused {
-		j.warn("Paused", "", "there is no failover until "+timeText(g.PausedTill))
+		j.warn(Paused, "", "there is no failover until "+timeText(g.PausedTill))
 	}
 	for i := range g.Components {
 		c := &g.Components[i]
@@ -93,12 +93,12 @@ func (j judge) warn(name, component, says string) *Finding {
 func (j judge) addMutes() {
 	whole := j.group.Mute
 	if whole != nil {
-		j.add(MuteName, "", api.DescribeMute(whole), true)
+		j.add(Muted, "", api.DescribeMute(whole), true)
 	}
 	for i := range j.group.Components {
 		if c := &j.group.Components[i]; c.Mute != nil {
 			if j.muted[c.Component] = true; whole == nil || whole.Sequence != c.Mute.Sequence {
-				j.add(MuteName, c.Component, api.DescribeMute(c.Mute), true)
+				j.add(Muted, c.Component, api.DescribeMute(c.Mute), true)
 			}
 		}
 	}
@@ -150,13 +150,13 @@ func (j judge) addLeader(c *api.ComponentRow) {
 	case hasPage(c.Alerts), c.Unwanted, c.Detail == "unknown",
 		hasAlert(c.Alerts, view.AlertLockAbandoned, view.AlertGrantedUnconfirmed, view.AlertNoSuccessor):
 	case c.LeaseExpired:
-		warn("LeaseExpired", Cause(c)+", and nobody has taken over")
+		warn(LeaseExpired, Cause(c)+", and nobody has taken over")
 	case c.MissedReports && c.IsLed():
-		warn("ReportsStopped", Cause(c)+", and may be gone")
+		warn(ReportsStopped, Cause(c)+", and may be gone")
 	case c.Unhealthy != "" && !c.ForcedTransfer:
 		warn(view.AlertLeaderUnhealthy, c.Candidate+" is unhealthy: "+c.Unhealthy)
 	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
-		warn("LeaseExpired", c.LastHolder+" has lost its lock, and nobody has taken over")
+		warn(LeaseExpired, c.LastHolder+" has lost its lock, and nobody has taken over")
 	case c.Overdue && c.Vacancy != journal.EndFinished:
 		warn(view.AlertNoSuccessor, "nobody has led since "+timeText(c.LeaderlessSince))
 	}
@@ -165,12 +165,12 @@ func (j judge) addLeader(c *api.ComponentRow) {
 // addOrders warns of a transfer that is late, or has forced an unhealthy candidate to lead.
 func (j judge) addOrders(c *api.ComponentRow) {
 	if s := c.Schedule; s != nil && c.ScheduleOverdue {
-		j.warn("TransferOverdue", c.Component, fmt.Sprintf("the transfer that %s scheduled for %s (%s) has not begun",
+		j.warn(TransferOverdue, c.Component, fmt.Sprintf("the transfer that %s scheduled for %s (%s) has not begun",
 			s.Actor, timeText(s.At), s.Reason)).Since = s.At
 	}
 	isFailingHolder := func(k api.CandidateRow) bool { return k.Name == c.Candidate && k.Health == "fail" }
 	if c.ForcedTransfer && slices.ContainsFunc(j.group.Candidates, isFailingHolder) {
-		j.warn("ForcedTransfer", c.Component, c.Candidate+" fails its health checks, and leads by a forced transfer")
+		j.warn(ForcedTransfer, c.Component, c.Candidate+" fails its health checks, and leads by a forced transfer")
 	}
 }
 
@@ -185,7 +185,7 @@ func (j judge) addTargets(c *api.ComponentRow) {
 			says = "shows a leader that the journal does not have; journald leaves it to you to remove the entry"
 		}
 		if says != "" {
-			j.add("TargetOutOfSync", c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "), false) // like TargetFailing
+			j.add(TargetOutOfSync, c.Component, strings.TrimSuffix(t.Name+" "+says+": "+t.Error, ": "), false) // like TargetFailing
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Package witness proves that a leader's work has ended, so that nobody has to wait
-// for its lease. In any doubt there is no proof. ADR 36 has the arguments.
+// for its lease. In any doubt there is no proof. docs/internals/design.md has the arguments.
 //
 // kube/internal/witness is a copy of internal/lib/witness, which therefore uses only listwatch and the standard library of Go 1.22.
 package witness

@@ -1,5 +1,5 @@
 // Package identity tells one journal from another, and from its own past. See
-// docs/internals/adr/032-identity-and-ownership.md.
+// docs/internals/design.md.
 package identity
 
 import (

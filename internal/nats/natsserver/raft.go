@@ -111,7 +111,7 @@ func (s *Server) Retire(group string) {
 
 // nats-server exports RaftNode with its method Campaign, but no way to get one,
 // and its election timeout is no option. If a later version drops this method,
-// the program does not link. See docs/internals/adr/027-early-elections.md.
+// the program does not link. See docs/internals/design.md.
 //
 //go:linkname lookupRaftNode github.com/nats-io/nats-server/v2/server.(*Server).lookupRaftNode
 func lookupRaftNode(s *server.Server, group string) server.RaftNode

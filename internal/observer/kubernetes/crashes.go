@@ -17,7 +17,7 @@ import (
 	"github.com/leadership-journal/journald/view"
 )
 
-// witnessCrashes watches the pod of each managed leader that has named its container, until ctx ends (ADR 36).
+// witnessCrashes watches the pod of each managed leader that has named its container, until ctx ends.
 func (s *Source) witnessCrashes(ctx context.Context, recorder *observer.Recorder) {
 	var watches sync.WaitGroup
 	defer watches.Wait()

@@ -38,7 +38,7 @@ func (s *Sampler) reportArchive(r *Report) {
 	if active := activeMember(r.Members); active != nil && r.Archive.Fault == "" {
 		r.Archive.Fault = s.peers[active.Name].ArchiveFault
 	}
-	c := api.Concern{Name: "archive", Detail: "its lag is not known"}
+	c := api.Concern{Name: api.FindingArchive, Detail: "its lag is not known"}
 	if lag := r.Archive.Lag; lag != nil {
 		if c.Detail = lag.String() + " behind"; time.Duration(*lag) > maxArchiveLag {
 			c.Severity = api.Warning

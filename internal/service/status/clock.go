@@ -61,6 +61,6 @@ func (s *Sampler) reportClock(r *Report, last view.ClockStep) {
 		}
 	}
 	if len(faults) > 0 {
-		r.Checks = append(r.Checks, api.Concern{Name: "clock", Severity: api.Warning, Detail: strings.Join(faults, "; ") + api.ClockAdvice})
+		r.Checks = append(r.Checks, api.Concern{Name: api.FindingClock, Severity: api.Warning, Detail: strings.Join(faults, "; ") + api.ClockAdvice})
 	}
 }

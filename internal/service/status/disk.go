@@ -151,12 +151,12 @@ func (s *Sampler) diskFree() *uint64 {
 // reportDisk adds the disks that are filling up. The caller must hold s.mu.
 func (s *Sampler) reportDisk(r *Report) {
 	if fault := s.disk.fault(); fault != "" {
-		r.Checks = append(r.Checks, api.Concern{Name: "disk", Severity: api.Warning, Instance: s.opts.Instance, Detail: fmt.Sprintf(
+		r.Checks = append(r.Checks, api.Concern{Name: api.FindingDisk, Severity: api.Warning, Instance: s.opts.Instance, Detail: fmt.Sprintf(
 			"the disk of %s has %d MiB free, %s; make room or enlarge it, since full disks stop failovers",
 			s.opts.Instance, s.disk.usage.Available/mib, fault)})
 	}
 	if fault := s.archiveDisk.fault(); fault != "" {
-		r.Checks = append(r.Checks, api.Concern{Name: "disk", Severity: api.Warning, Subject: "archive", Detail: fmt.Sprintf(
+		r.Checks = append(r.Checks, api.Concern{Name: api.FindingDisk, Severity: api.Warning, Subject: "archive", Detail: fmt.Sprintf(
 			"the disk of the archive has %d MiB free, %s; make room or enlarge it, since a full one takes no backup",
 			s.archiveDisk.usage.Available/mib, fault)})
 	}

@@ -53,7 +53,7 @@ func (s *Sampler) reportStreams(r *Report) {
 	}
 	if err := errors.Join(faults...); err != nil {
 		line := strings.NewReplacer(":\n  ", ": ", "\n  ", "; ", "\n", "; ").Replace(err.Error())
-		r.Checks = append(r.Checks, api.Concern{Name: "stream", Severity: api.Critical, Detail: line})
+		r.Checks = append(r.Checks, api.Concern{Name: api.FindingStream, Severity: api.Critical, Detail: line})
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *Sampler) reportDecisions(r *Report, ownFault string) {
 	}
 	if fault := cmp.Or(ownFault, s.peers[active.Name].AppendFault); fault != "" {
 		r.Checks = append(r.Checks, api.Concern{
-			Name: "decisions", Severity: api.Critical, Detail: active.Name + " can't store its decisions, so failovers wait; " + fault,
+			Name: api.FindingDecisions, Severity: api.Critical, Detail: active.Name + " can't store its decisions, so failovers wait; " + fault,
 		})
 	}
 }

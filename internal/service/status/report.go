@@ -106,7 +106,7 @@ func (s *Sampler) Report() Report {
 	}
 	if isDataGone {
 		r.Checks = append(r.Checks, api.Concern{
-			Name: "data", Severity: api.Critical, Instance: s.opts.Instance,
+			Name: api.FindingData, Severity: api.Critical, Instance: s.opts.Instance,
 			Detail: "the data directory of this instance was deleted, so what it has stored is being lost; " +
 				"try `journald export` at once",
 		})
@@ -130,9 +130,9 @@ func (s *Sampler) Report() Report {
 func (s *Sampler) checkCredentials(unreadable map[string]bool) api.Concern {
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(unreadable)), func(key string) bool { return !unreadable[key] })
 	if len(keys) == 0 {
-		return api.Concern{Name: "credentials", Detail: "all files can be read"}
+		return api.Concern{Name: api.FindingCredentials, Detail: "all files can be read"}
 	}
-	return api.Concern{Name: "credentials", Severity: api.Warning, Instance: s.opts.Instance, Detail: "the files of " +
+	return api.Concern{Name: api.FindingCredentials, Severity: api.Warning, Instance: s.opts.Instance, Detail: "the files of " +
 		strings.Join(keys, " and ") +
 		" can't be read in full or don't fit together, so a change there may have no effect, and a restart may fail; " +
 		"mend them by the cause in this instance's log"}
@@ -146,9 +146,9 @@ func checkObservers(observers []api.ObserverState) api.Concern {
 		}
 	}
 	if len(faults) == 0 {
-		return api.Concern{Name: "observers", Detail: "all see their elections"}
+		return api.Concern{Name: api.FindingObservers, Detail: "all see their elections"}
 	}
-	return api.Concern{Name: "observers", Severity: api.Warning, Detail: strings.Join(faults, "; ")}
+	return api.Concern{Name: api.FindingObservers, Severity: api.Warning, Detail: strings.Join(faults, "; ")}
 }
 
 func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.Concern {
@@ -156,7 +156,7 @@ func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.
 	var away []string
 	for _, m := range members {
 		if _, votes := voters[m.Name]; isCluster && !votes {
-			return api.Concern{Name: "members", Severity: api.Warning, Detail: m.Name +
+			return api.Concern{Name: api.FindingMembers, Severity: api.Warning, Detail: m.Name +
 				" runs, but is no member of the cluster and keeps no copy; stop it, or move its data directory aside and restart it"}
 		}
 		if !m.Reachable {
@@ -164,7 +164,7 @@ func checkMembers(members []api.Member, voters map[string]bool, wanted int) api.
 		}
 	}
 	c := api.Concern{
-		Name:   "members",
+		Name:   api.FindingMembers,
 		Detail: fmt.Sprintf("%d of %d reachable", len(members)-len(away), len(members)),
 	}
 	if len(away) > 0 {
@@ -193,7 +193,7 @@ func (s *Sampler) checkCopies(r *Report) api.Concern {
 		}
 	}
 
-	c := api.Concern{Name: "copies", Detail: "not known"}
+	c := api.Concern{Name: api.FindingCopies, Detail: "not known"}
 	if journal := &r.Streams[0]; len(journal.Copies) > 0 {
 		c.Detail = fmt.Sprintf("%d of %d reachable", journal.Reachable(), len(journal.Copies))
 	}
@@ -230,9 +230,9 @@ func (s *Sampler) faultOf(stream *api.Stream) string {
 
 func (s *Sampler) checkActive(r *Report) api.Concern {
 	if m := activeMember(r.Members); m != nil {
-		return api.Concern{Name: "active", Detail: m.Name}
+		return api.Concern{Name: api.FindingActive, Detail: m.Name}
 	}
-	c := api.Concern{Name: "active", Detail: "no instance is known to be active"}
+	c := api.Concern{Name: api.FindingActive, Detail: "no instance is known to be active"}
 	if r.Active == api.False {
 		c.Detail = "no instance is active"
 	}
@@ -247,12 +247,12 @@ func (s *Sampler) checkActive(r *Report) api.Concern {
 func (s *Sampler) checkLeases(r *Report) api.Concern {
 	switch r.Renewable {
 	case api.True:
-		return api.Concern{Name: "leases", Detail: "can be renewed"}
+		return api.Concern{Name: api.FindingLeases, Detail: "can be renewed"}
 	case api.Unknown:
-		return api.Concern{Name: "leases", Detail: "it is not known whether they can be renewed"}
+		return api.Concern{Name: api.FindingLeases, Detail: "it is not known whether they can be renewed"}
 	}
 	return api.Concern{
-		Name:     "leases",
+		Name:     api.FindingLeases,
 		Severity: api.Critical,
 		Detail: "none can be renewed through this instance" + since(s.renewal) +
 			", so managed leaders that reach no other one stop; bring back a majority of the NATS servers",

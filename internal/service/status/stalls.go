@@ -16,7 +16,7 @@ func (s *Sampler) reportStalls(r *Report, stalls projector.Stalls) {
 	if stalls.Count < 2 || time.Since(stalls.Preceding) > stallsShownFor {
 		return
 	}
-	r.Checks = append(r.Checks, api.Concern{Name: "stalls", Severity: api.Warning, Instance: s.opts.Instance, Detail: fmt.Sprintf(
+	r.Checks = append(r.Checks, api.Concern{Name: api.FindingStalls, Severity: api.Warning, Instance: s.opts.Instance, Detail: fmt.Sprintf(
 		"%s has stalled %d times for %s in all, last for %s at %s, which delays alerts and failovers; give it more CPU and memory",
 		s.opts.Instance, stalls.Count, stalls.Total.Round(time.Second), stalls.Last.Round(100*time.Millisecond),
 		stalls.At.UTC().Format(time.RFC3339))})

@@ -32,7 +32,7 @@ func (r *Report) IsReachable(instance string) bool {
 // reportRebuild adds a rebuild that is stuck. The caller must hold s.mu.
 func (s *Sampler) reportRebuild(r *Report) {
 	if s.rebuilder != "" && (!r.IsReachable(s.rebuilder) || s.rebuild.hasFailedFor(s.opts.Grace)) {
-		r.Checks = append(r.Checks, api.Concern{Name: "rebuild", Severity: api.Critical, Detail: fmt.Sprintf(
+		r.Checks = append(r.Checks, api.Concern{Name: api.FindingRebuild, Severity: api.Critical, Detail: fmt.Sprintf(
 			"%s has not finished the rebuild of the stream for retention, which holds up appends; start it again, "+
 				"or, if its process has ended for good, run `%s`",
 			s.rebuilder, shell.Command("journald member remove", shell.Unquoted(s.rebuilder)))})
@@ -47,7 +47,7 @@ func (s *Sampler) reportRoom(r *Report, ownStore int64) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(stores)) {
 		if store := stores[name]; store > 0 && stream.maxBytes > storesize.MaxJournal(store) && stream.bytes > storesize.DefaultJournal(store) {
-			r.Checks = append(r.Checks, api.Concern{Name: "room", Severity: api.Warning, Detail: fmt.Sprintf(
+			r.Checks = append(r.Checks, api.Concern{Name: api.FindingRoom, Severity: api.Warning, Detail: fmt.Sprintf(
 				"the journal has %d bytes and may grow to %d, but %s has room for %d; give it a larger disk, or a higher nats.maxStore",
 				stream.bytes, stream.maxBytes, name, store)})
 			return

@@ -16,7 +16,7 @@ import (
 	"github.com/leadership-journal/journald/kube/internal/witness"
 )
 
-// A standby that has proof of the holder's crash releases the Lease in its place (ADR 36).
+// A standby that has proof of the holder's crash releases the Lease in its place.
 
 // processID begins the ids of all holdings of this process.
 var processID = string(uuid.NewUUID()) + "/" //nolint:gochecknoglobals // its elections are started independently of each other

@@ -1,5 +1,5 @@
 // Package report tells journald about one candidate of an external election, by
-// the rules of docs/reference/clients.md, and receives its orders. It stands in for the
+// the rules of docs/reference/api.md, and receives its orders. It stands in for the
 // package candidate, whose module would raise the versions of its users.
 //
 // There is no queue. Each request has what the journal lacks of the present

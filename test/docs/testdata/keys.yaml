@@ -6,13 +6,13 @@ TLS.CA: PEM file with the authorities for the servers' certificates.
 TLS.Cert: PEM file with a client certificate.
 TLS.Key: PEM file with its key.
 Rule.Role: One of the [roles](../operations/security.md#roles).
-Rule.Groups: "The groups to which the rule applies. A name may have one `*`, and [`{namespace}`](access-control.md#service-accounts). Default: all."
+Rule.Groups: "The groups to which the rule applies. A name may have one `*`, and [`{namespace}`](../operations/security.md#service-accounts). Default: all."
 Rule.Components: The components to which it applies, in the same form.
 Log.Format: "`text` or `json`."
 NATS.Embedded: Run a NATS server in this process. With `nats.url` the default is false.
 NATS.URL: URLs of your own NATS servers, separated by commas.
 NATS.Credentials: Credentials file for these servers.
-NATS.MaxStore: "The maximum size of all streams together. The default is the size of the data directory plus the free space of its disk at the start, and at least 1 GiB. The default never falls, but you can [set a lower limit](../operations/troubleshooting.md#a-lower-limit). One that was set stays when the key is removed."
+NATS.MaxStore: "The maximum size of all streams together. The default is the size of the data directory plus the free space of its disk at the start, and at least 1 GiB. The default never falls, but you can [set a lower limit](../operations/troubleshooting.md#a-full-journal). One that was set stays when the key is removed."
 Cluster.Name: Name of the cluster, the same on all instances.
 Kubernetes.Kubeconfig: "Default: the pod's service account, or else the usual kubeconfig."
 Kubernetes.Context: "Context of the kubeconfig. Default: the current one."
@@ -33,7 +33,7 @@ ObservePatroni.Store: "`etcd`, `consul` or `zookeeper`."
 ObservePatroni.Servers: URLs of etcd or Consul.
 ObservePatroni.Credentials: File with user:password for etcd, or with the token for Consul.
 ObservePatroni.Group: "One group for all clusters. Default: a group for each."
-Services.Enabled: Let [Services follow a leader](../guides/route-to-the-leader.md).
+Services.Enabled: Let [Services follow a leader](../guides/targets.md#route-a-service-to-the-leader).
 Services.Namespaces: "Namespaces of these Services. Default: all."
 ServicesRule.Namespace: "By default a Service can follow only the group named after its namespace. Services in the namespace named here may also follow `groups`."
 ServicesRule.Groups: "The additional groups. A name may end with `*`."
@@ -42,7 +42,7 @@ Policy.Authority: "Where journald learns who leads: from events (`journal`), or 
 Policy.OnRevoke: Whether the targets `retain` or `clear` a leader's address when its term is revoked.
 Policy.Flapping: "LeaderFlapping fires if more than this many terms begin within `health.window`."
 Policy.OnErase: "What happens when the leader's entry disappears from a guarded target. `alert` raises an alert, and `reelect` also forces a new election. `restore` is an old name for `alert`. A map sets this per component."
-Health.Period: The time between two runs of the health checks of the [module `kube`](kube-module.md). Other checks have their own period, in the agent's file or the candidate's code.
+Health.Period: The time between two runs of the health checks of the [module `kube`](../guides/kubernetes-controller.md). Other checks have their own period, in the agent's file or the candidate's code.
 Policy.Handover: "How a leader is made to yield. With `order` (the default), journald tells the leader to step down. With `lock`, journald also takes the Kubernetes lock away from the leader."
 Policy.Balance: With `even`, the candidates of a managed group lead equally many components. The default is `none`.
 Health.MaxYields: "The maximum number of health failovers of a component within `health.window`."
@@ -50,7 +50,7 @@ Health.Window: "The time window for the limits `health.maxYields` and `flapping`
 Health.SilentLeader: Whether a silent leader keeps its term (`hold`) or must `yield`.
 Lease.RenewEvery: "The interval of heartbeats. In a managed group, leaders send them more often (every 3 s by default), and standbys less often (every 7.5 s)."
 Group.Name: Name of the group.
-Target.Kind: One of the [kinds](targets.md), such as `k8s/lease`.
+Target.Kind: One of the [kinds](../guides/targets.md), such as `k8s/lease`.
 Target.Layout: Format of the entries, such as `json`, if the kind has several.
 Target.Namespace: Namespace in Kubernetes.
 Target.Object: Name in Kubernetes. It may contain `{component}`.

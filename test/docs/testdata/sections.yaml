@@ -3,25 +3,16 @@ README.md:
   Install: [test/release.testReadme]
   Try it: [test/docs.TestReadme, test/docs.TestGuidesShareOneServer]
   What it prevents: [test/docs.TestReadmeIncident]
-guides/agent.md:
-  Start the server: [test/docs.TestAgent]
-  Start an agent: [test/docs.TestAgent]
-  A program with its own election: [test/docs.TestAgent]
-guides/any-language.md:
-  Try it: [test/docs.TestAnyLanguage]
 guides/audit.md:
   Keep a checkpoint and verify: [test/docs.TestAudit]
   Check a month: [test/docs.TestAudit]
   Keys: [test/docs.TestAudit]
+  Export and import: [test/docs.TestExport]
+  Logs of other systems: [test/docs.TestExport]
 guides/druid.md:
   Install: [test/release.testJars, test/integrations/deploy.TestPluginGuides]
   See that it is active: [test/integrations/druidha.testGuide]
   With journald: [test/docs.TestDruid]
-guides/explain-a-failover.md:
-  Find the failover: [test/docs.TestHistory]
-  Ask why: [test/docs.TestHistory]
-  See each step: [test/docs.TestHistory]
-  Try another policy: [test/docs.TestHistory]
 guides/fencing.md:
   Fence each transaction: [test/docs.TestFencing]
   After a loss or a restore: [test/docs.TestFencing]
@@ -35,49 +26,54 @@ guides/getting-started.md:
   If you have no election yet: [test/docs.TestGettingStarted]
   Kill the leader: [test/docs.TestGettingStarted]
   Clean up: [test/docs.TestGettingStarted]
-guides/go-service.md:
-  Server: [test/release.testGitURL]
-  Go: [test/release.testGitURL]
+  With real targets: [test/docs.TestWalkthrough]
+  Send a stale event: [test/docs.TestWalkthrough]
+  Erase the entry: [test/docs.TestWalkthrough]
+  Fail a health check: [test/docs.TestWalkthrough]
+  Replay and verify: [test/docs.TestWalkthrough]
+  Remove the targets: [test/docs.TestWalkthrough]
+guides/history.md:
+  Find the failover: [test/docs.TestHistory]
+  Ask why: [test/docs.TestHistory]
+  See each step: [test/docs.TestHistory]
+  Try another policy: [test/docs.TestHistory]
+  Scripts: [test/docs.TestOperations]
 guides/kubernetes-controller.md:
   controller-runtime: [test/load/operator.TestModuleRaisesNoVersion]
   With journald: [test/load/operator.TestOrdersAndChecks]
+guides/lead-from-code.md:
+  Server: [test/docs.TestAgent, test/release.testGitURL]
+  Go: [test/release.testGitURL]
+  Any language: [test/docs.TestAnyLanguage]
+  Start an agent: [test/docs.TestAgent]
+  Only health checks: [test/docs.TestAgent]
 guides/observe.md:
   Kubernetes: [test/integrations/deploy.TestObserveGuide]
   Rights in Kubernetes: [test/integrations/deploy.TestObserveGuide]
-guides/patroni.md:
   Observe the clusters: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
   After a failover: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
   Earlier failovers: [test/docs.TestPatroni, test/integrations/observe.TestPatroniGuide]
-guides/publish-to-zookeeper.md:
-  Configure the target: [test/docs.TestZooKeeper]
 guides/report-a-lock.md:
   Try it: [test/docs.TestReportALock]
   Many locks in one process: [test/docs.TestReportALock]
 guides/report-a-role.md:
   Try it: [test/docs.TestRole]
-guides/route-to-the-leader.md:
-  Turn it on: [test/release/cluster.TestCluster]
-  Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
 guides/run-a-cron-job.md:
   Try it: [test/docs.TestCronJob]
 guides/run-a-program.md:
   Start: [test/faults/run.TestGuide]
   Health checks: [test/faults/run.TestGuide]
-  Clean up: [test/docs.TestGuidesShareOneServer]
   In a pod: [test/faults/run.TestGuide]
-guides/walkthrough.md:
-  Start journald: [test/docs.TestWalkthrough]
-  Publish a leader: [test/docs.TestWalkthrough]
-  Send a stale event: [test/docs.TestWalkthrough]
-  Erase the entry: [test/docs.TestWalkthrough]
-  Report from a service: [test/docs.TestWalkthrough]
-  Fail a health check: [test/docs.TestWalkthrough]
-  Replay and verify: [test/docs.TestWalkthrough]
-  Clean up: [test/docs.TestWalkthrough]
-internals/releasing.md:
-  Build: [test/release.TestRelease]
+  A sidecar: [test/faults/run.TestGuide]
+  Clean up: [test/docs.TestGuidesShareOneServer]
+guides/targets.md:
+  ZooKeeper: [test/docs.TestZooKeeper]
+  Turn it on: [test/release/cluster.TestCluster]
+  Annotate a Service: [test/load/operator.TestServiceFollowsObservedAndManagedLeaders, test/release/cluster.TestCluster]
+  NATS key-value bucket: [test/integrations/observe.TestNATSCommand]
 internals/testing.md:
-  Faults in a cluster: [test/chaos.TestLoss, test/chaos.TestEtcd]
+  The suites: [test/chaos.TestLoss, test/chaos.TestEtcd]
+  Build a release: [test/release.TestRelease]
 operations/backup.md:
   Back up: [test/docs.TestBackup]
   Rehearse a restore: [test/docs.TestBackup]
@@ -105,53 +101,30 @@ operations/install.md:
   From a git URL: [test/release.TestRelease]
 operations/maintenance.md:
   Move leadership: [test/docs.TestOperations]
+  Exclude a candidate, or pause a group: [test/docs.TestOperations]
   Announcing a stop: [test/docs.TestOperations]
   Drain: [test/docs.TestOperations]
-  Exclude a candidate, or pause a group: [test/docs.TestOperations]
   Schedule a transfer: [test/docs.TestOperations]
-  Retire a candidate: [test/docs.TestOperations]
+  Retire a service: [test/docs.TestOperations]
 operations/monitoring.md:
   Check everything: [test/docs.TestOperations]
-  Look at journald itself: [test/docs.TestOperations]
-operations/notifications.md:
   Add a receiver: [test/docs.TestNotifications]
-operations/on-call.md:
-  Retire a service: [test/docs.TestOperations]
+operations/own-nats.md:
+  An account for each identity: [test/docs.TestSecurity]
 operations/security.md:
   Start: [test/docs.TestSecurity]
   An agent: [test/docs.TestSecurity]
   Roles: [test/docs.TestSecurity]
+  Two teams: [test/docs.TestTwoTeams]
+  Verified senders: [test/docs.TestSecurity]
 operations/troubleshooting.md:
   Troubleshooting: [test/docs.TestTroubleshooting]
 operations/upgrade.md:
   The way forward: [cmd/journald.TestValidateNamesWhatAnUpgradeChangesHere, cmd/journald.TestFinishUpgrade]
-reference/access-control.md:
-  Two teams: [test/docs.TestTwoTeams]
-  Verified senders: [test/docs.TestSecurity]
-reference/archive.md:
-  Check the archive: [test/docs.TestBackup]
-reference/clients.md:
+reference/api.md:
   Events: [test/integrations/clients.TestExamples]
   Verdicts: [test/integrations/clients.TestExamples]
   Heartbeats: [test/integrations/clients.TestExamples]
   Following a leader: [test/integrations/clients.TestExamples]
-  Over NATS: [test/integrations/observe.TestNATSCommand]
-reference/command-line.md:
-  Scripts: [test/docs.TestOperations]
-  Demos: [test/docs.TestDemos]
-reference/export.md:
-  Export and import: [test/docs.TestExport]
-  Logs of other systems: [test/docs.TestExport]
-reference/history.md:
-  Incidents as scenarios: [test/docs.TestHistory]
-reference/http-conventions.md:
-  Events: [test/integrations/clients.TestExamples]
   Operator commands: [test/integrations/clients.TestExamples]
-reference/nats.md:
-  Servers of your own: [test/docs.TestSecurity]
-reference/run.md:
-  A sidecar: [test/faults/run.TestGuide]
-reference/scenarios.md:
-  Scenarios: [test/docs.TestScenarios]
-reference/targets.md:
-  NATS key-value bucket: [test/integrations/observe.TestNATSCommand]
+  Over NATS: [test/integrations/observe.TestNATSCommand]

@@ -23,7 +23,7 @@ import (
 )
 
 // maxStaleness is the time after which a cut-off instance must not name a
-// leader. docs/reference/http-conventions.md promises 10 s.
+// leader. docs/reference/api.md promises 10 s.
 const maxStaleness = 15 * time.Second
 
 // TestCutOffInstanceNamesNoLeader moves the leader while one of two instances

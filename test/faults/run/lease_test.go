@@ -103,6 +103,5 @@ func TestGuide(t *testing.T) {
 	s := docpage.NewShell(t, bin.Command(t.Context()).Path)
 	kubeconfig, _, _ := pod(t)
 	s.Env = append(s.Env, "KUBECONFIG="+kubeconfig, "JOURNALD_DEFAULTS_POLICY_LEASE_DURATION=2m")
-	s.Follow(docpage.Read(t, "../../../docs/guides/run-a-program.md", "Start", "Health checks", "In a pod"))
-	s.Follow(docpage.Read(t, "../../../docs/reference/run.md", "A sidecar"))
+	s.Follow(docpage.Read(t, "../../../docs/guides/run-a-program.md", "Start", "Health checks", "In a pod", "A sidecar"))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/leadership-journal/journald/test/testenv/wait"
 )
 
-// TestMoveToManagedElectionsAndBack follows docs/guides/move-to-managed.md with three replicas on a real Lease.
+// TestMoveToManagedElectionsAndBack follows docs/guides/report-a-lock.md with three replicas on a real Lease.
 func TestMoveToManagedElectionsAndBack(t *testing.T) {
 	t.Parallel()
 	kubeconfig, _, _ := pod(t)

@@ -20,31 +20,24 @@ import (
 	"github.com/leadership-journal/journald/test/testenv/wait"
 )
 
-const clientsPage = "../../../docs/reference/clients.md"
+const clientsPage = "../../../docs/reference/api.md"
 
-// blocks returns the code blocks of a page in a language.
-func blocks(t *testing.T, page, language string) []string {
+// blocks returns the code blocks of the page in a language.
+func blocks(t *testing.T, language string) []string {
 	t.Helper()
-	all := docpage.Blocks(t, page, language)
+	all := docpage.Blocks(t, clientsPage, language)
 	require.NotEmpty(t, all)
 	return all
 }
 
-// TestExamples runs the commands of each page in order, and compares their
+// TestExamples runs the commands of the page in order, and compares their
 // output. An ellipsis stands for any text.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	_, err := exec.LookPath("curl")
 	require.NoError(t, err, "install it with `apt-get install -y --no-install-recommends curl`")
-	for _, page := range []string{clientsPage, "../../../docs/reference/http-conventions.md"} {
-		t.Run(filepath.Base(page), func(t *testing.T) { runExamples(t, page) })
-	}
-}
-
-func runExamples(t *testing.T, page string) {
-	t.Helper()
 	j := program.Start(t, "--data", t.TempDir())
-	for _, block := range blocks(t, page, "console") {
+	for _, block := range blocks(t, "console") {
 		command, ok := strings.CutPrefix(block, "$ ")
 		require.True(t, ok, block)
 		// continuation lines are indented
@@ -69,7 +62,7 @@ func TestJavaExample(t *testing.T) {
 	source := `import io.github.leadershipjournal.client.*;
 interface Elector { void release(String component); void contend(String component); }
 class Example { static void run(Elector elector, String session, long czxid) {
-` + strings.Join(blocks(t, clientsPage, "java"), "\n") + "}}\n"
+` + strings.Join(blocks(t, "java"), "\n") + "}}\n"
 	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
 	output, err := exec.CommandContext(t.Context(), "javac", "-Xlint:all",
 		"-Werror", "-cp", classes, "-d", dir, file).CombinedOutput()
@@ -88,7 +81,7 @@ func TestEventSourceExample(t *testing.T) {
 	elect(j.URL(), "before")
 
 	var heard testenv.LogBuffer
-	source := fmt.Sprintf("const server = %q, use = console.log; setInterval(() => {}, 1000);\n%s", j.URL(), blocks(t, clientsPage, "js")[0])
+	source := fmt.Sprintf("const server = %q, use = console.log; setInterval(() => {}, 1000);\n%s", j.URL(), blocks(t, "js")[0])
 	node := exec.CommandContext(t.Context(), "node", "--experimental-eventsource", "--eval", source)
 	node.Stdout, node.Stderr = &heard, t.Output()
 	require.NoError(t, node.Start())

@@ -51,7 +51,7 @@ func TestHelm(t *testing.T) {
 	require.Equal(t, "team/journald:1.2.3", c.statefulSet("journald", "journald").Spec.Template.Spec.Containers[0].Image)
 	c.rollOut("journald", "journald")
 	c.Replace = []string{"[reports]", "[billing]"}
-	c.Follow(docpage.Read(t, root+"docs/guides/agent.md", "Start an agent"))
+	c.Follow(docpage.Read(t, root+"docs/guides/lead-from-code.md", "Start an agent"))
 	c.Await("kubectl get lease shop-billing", "shop-billing host-1 …")
 	c.Await("journald get leaders shop --server http://127.0.0.1:8088", "shop/billing confirmed host-1 …")
 
@@ -106,7 +106,7 @@ func TestPluginGuides(t *testing.T) {
 func TestObserveGuide(t *testing.T) {
 	c := newCluster(t)
 	c.apply("kube-system", "scheduler.yaml")
-	c.Follow(docpage.Read(t, root+"docs/guides/observe.md"))
+	c.Follow(docpage.Read(t, root+"docs/guides/observe.md", "Kubernetes", "Rights in Kubernetes"))
 	c.Await("journald why kube-system/leases/kube-scheduler", "node-1 has led since …")
 	c.Await("kubectl auth can-i watch leases --as system:serviceaccount:monitoring:journald", "yes")
 }

@@ -23,11 +23,11 @@ func TestNATSCommand(t *testing.T) {
 
 	shell := docpage.NewShell(t, program.Command(t.Context()).Path, filepath.Join(bin, "nats"))
 	shell.Env = append(shell.Env, shell.Expand("NATS_URL=nats://127.0.0.1:4222"))
-	shell.Follow(docpage.Read(t, "../../../docs/reference/clients.md", "Over NATS"))
+	shell.Follow(docpage.Read(t, "../../../docs/reference/api.md", "Over NATS"))
 	shell.Await("journald get leaders", "demo/api granted api-1 …")
 
 	shell.Run("journald publish grant flink.prod/restserver candidate=jm-1 session=s1")
 	shell.Run("journald publish confirm flink.prod/restserver candidate=jm-1 session=s1 address=http://jm-1:8081")
 	shell.Replace = []string{`"sequence":120,"epoch":118`, `"sequence":…,"epoch":…`}
-	shell.Follow(docpage.Read(t, "../../../docs/reference/targets.md", "NATS key-value bucket"))
+	shell.Follow(docpage.Read(t, "../../../docs/guides/targets.md", "NATS key-value bucket"))
 }

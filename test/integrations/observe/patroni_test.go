@@ -80,7 +80,7 @@ func TestPatroni(t *testing.T) {
 
 // TestPatroniGuide follows the guide while the primary dies.
 func TestPatroniGuide(t *testing.T) {
-	const guide = "../../../docs/guides/patroni.md"
+	const guide = "../../../docs/guides/observe.md"
 	etcd := testenv.Etcd(t)
 	s := store{patroni: fmt.Sprintf("etcd3: {host: %q}", etcd.Addr())}
 	first := startMember(t, "pg-1", &s)

@@ -28,13 +28,13 @@ import (
 
 // system is a program that elects by itself.
 type system struct {
-	heading, subject string // of its file in the guide
-	start            func(*host) []*exec.Cmd
-	initiate         func() bool      // succeeds once, after the first start; may be nil
-	serves           func(*host) bool // a client can do its work there; called for several hosts at once
-	isReady          func(*host) bool // as a standby or leader; may be nil
-	hasSplitBrain    bool             // a leader that is cut off goes on
-	prefersFirst     bool             // the first host takes the lead back whenever it may
+	file, subject string // in examples/roles, and its component
+	start         func(*host) []*exec.Cmd
+	initiate      func() bool      // succeeds once, after the first start; may be nil
+	serves        func(*host) bool // a client can do its work there; called for several hosts at once
+	isReady       func(*host) bool // as a standby or leader; may be nil
+	hasSplitBrain bool             // a leader that is cut off goes on
+	prefersFirst  bool             // the first host takes the lead back whenever it may
 
 	// promote stands in for the tool that replaces a leader, if the program elects none. It may be nil.
 	promote func(former *host)
@@ -79,7 +79,7 @@ func play(t *testing.T, hosts []*host, sys system) {
 
 	s.settle()
 	require.Equal(t, epoch, s.leader().Epoch, "the restart of an agent is no failover")
-	if strings.Contains(s.guideFile(), "onYield") {
+	if strings.Contains(s.example(), "onYield") {
 		s.failOver("a switchover", noticed, func(*host) { s.command("transfer", s.subject, "--reason", "test") }, func(*host) {})
 		s.unfitHost()
 	} else {
@@ -125,16 +125,14 @@ func (s *site) serve() {
 	s.url = s.journald.URL()
 }
 
-func (s *site) guideFile() string {
-	guide, err := os.ReadFile("../../../docs/guides/report-a-role.md")
+func (s *site) example() string {
+	text, err := os.ReadFile("../../../examples/roles/" + s.file)
 	require.NoError(s.t, err)
-	match := regexp.MustCompile("(?s)\n### " + s.heading + "\n.*?```yaml\n(.*?)```").FindSubmatch(guide)
-	require.NotNil(s.t, match, "the guide has no file for %s", s.heading)
-	return string(match[1])
+	return string(text)
 }
 
 func (s *site) startAgent(h *host) *exec.Cmd {
-	text := strings.NewReplacer("host-1", h.name, "10.0.0.1", h.ip, "/run/", h.dir+"/").Replace(s.guideFile())
+	text := strings.NewReplacer("host-1", h.name, "10.0.0.1", h.ip, "/run/", h.dir+"/").Replace(s.example())
 	if !strings.Contains(text, "\nchecks: [") {
 		text += "checks: []\n"
 	}

@@ -1,6 +1,6 @@
 //go:build servers && linux
 
-// Package roles_test runs the agent's files of docs/guides/report-a-role.md beside the real programs.
+// Package roles_test runs the agent's files of examples/roles beside the real programs.
 package roles_test
 
 import (

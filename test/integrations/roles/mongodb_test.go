@@ -28,7 +28,7 @@ func mongoDB(t *testing.T, hosts []*host, login, flags string) (sys system, succ
 		succeeds[h] = startClient(h, "True", "/usr/bin/python3", "-c", mongoClient, "mongodb://"+login+h.ip)
 	}
 	return system{
-		heading: "MongoDB", subject: "orders/mongodb",
+		file: "mongodb.yaml", subject: "orders/mongodb",
 		start: func(h *host) []*exec.Cmd {
 			h.write("key", "sharedsecret")
 			return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +

@@ -27,7 +27,7 @@ func TestKeepalived(t *testing.T) {
 			h.start("redis-server --protected-mode no")
 		}
 		play(t, hosts, system{
-			heading: "keepalived", subject: "edge/vip", hasSplitBrain: true, prefersFirst: true,
+			file: "keepalived.yaml", subject: "edge/vip", hasSplitBrain: true, prefersFirst: true,
 			start: func(h *host) []*exec.Cmd {
 				file := h.write("keepalived.conf", fmt.Sprintf(`
 track_file yield {
@@ -64,7 +64,7 @@ func TestSpark(t *testing.T) {
 		proxy, err := testenv.StartTCPProxyOn(t.Context(), clientIP, zookeeper.Addr(0))
 		require.NoError(t, err)
 		play(t, hosts, system{
-			heading: "Spark", subject: "batch/spark",
+			file: "spark.yaml", subject: "batch/spark",
 			start: func(h *host) []*exec.Cmd {
 				return []*exec.Cmd{h.start("env SPARK_LOCAL_IP=0.0.0.0 SPARK_LOCAL_HOSTNAME="+h.ip+" java -Xmx256m -XX:TieredStopAtLevel=1 -cp", jars,
 					"-Dspark.deploy.recoveryMode=ZOOKEEPER", "-Dspark.deploy.zookeeper.url="+proxy.Addr(), "-Dspark.master.rest.enabled=true",

@@ -33,7 +33,7 @@ func TestPostgreSQL(t *testing.T) {
 		}
 		primary, outdated := hosts[0], hosts[1]
 		play(t, hosts, system{
-			heading: "PostgreSQL", subject: "shop/postgres", hasSplitBrain: true,
+			file: "postgres.yaml", subject: "shop/postgres", hasSplitBrain: true,
 			start: func(h *host) []*exec.Cmd {
 				script := "exec postgres -D " + h.name + " -F -h '*' -k ''"
 				if h == outdated {

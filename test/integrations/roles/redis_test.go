@@ -15,7 +15,7 @@ func TestRedis(t *testing.T) {
 	isolated(t, func() {
 		t.Setenv("REDISCLI_AUTH", "secret")
 		play(t, newHosts(t, 3), system{
-			heading: "Redis with Sentinel", subject: "cache/redis", hasSplitBrain: true,
+			file: "redis.yaml", subject: "cache/redis", hasSplitBrain: true,
 			start: func(h *host) []*exec.Cmd {
 				redis := "requirepass secret\nmasterauth secret\nrepl-diskless-sync-delay 0\n"
 				if h.name == "host-1" {

@@ -176,7 +176,7 @@ func TestServiceFollowsObservedAndManagedLeaders(t *testing.T) {
 	s := newShop(t)
 	s.serve(t.TempDir())
 	first, second := s.start(stockManager).awaitLead(), s.start(manager)
-	s.Follow(docpage.Read(t, root+"docs/guides/route-to-the-leader.md", "Annotate a Service"))
+	s.Follow(docpage.Read(t, root+"docs/guides/targets.md", "Annotate a Service"))
 	s.awaitBackends("billing", "10.1.0.1:8080")
 	first.terminate()
 	s.awaitBackends("billing", "10.1.0.2:8080")

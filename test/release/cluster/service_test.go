@@ -12,7 +12,7 @@ import (
 
 // testService sends requests through kube-proxy to the leader of a real operator.
 func testService(t *testing.T) {
-	const page = root + "docs/guides/route-to-the-leader.md"
+	const page = root + "docs/guides/targets.md"
 	i := installation{newShell(t), "journald"}
 	i.Follow(docpage.Read(t, page, "Turn it on"))
 	i.awaitRollout()

@@ -29,12 +29,13 @@ type Step struct {
 }
 
 var (
-	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```")
-	fileName  = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)\n`)
+	codeBlock  = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?\n)```")
+	subheading = regexp.MustCompile(`\n###? `)
+	fileName   = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)\n`)
 )
 
 // Read returns the steps of the Markdown file page. If headings are given, it
-// reads only those second-level sections, in the given order. It fails the test
+// reads only those [Sections], in the given order. It fails the test
 // if a section is missing or there are no steps.
 func Read(tb testing.TB, page string, headings ...string) (steps []Step) {
 	tb.Helper()
@@ -44,14 +45,24 @@ func Read(tb testing.TB, page string, headings ...string) (steps []Step) {
 	if len(headings) == 0 {
 		steps = parse(string(text))
 	}
+	sections := Sections(string(text))
 	for _, heading := range headings {
-		_, section, found := strings.Cut(string(text), "\n## "+heading+"\n")
+		section, found := sections[heading]
 		require.True(tb, found, "%s has no section %q", page, heading)
-		section, _, _ = strings.Cut(section, "\n## ")
 		steps = append(steps, parse(section)...)
 	}
 	require.NotEmpty(tb, steps, page)
 	return steps
+}
+
+// Sections returns the text between each heading of a page and the next, by the heading.
+func Sections(page string) map[string]string {
+	sections := map[string]string{}
+	for _, section := range subheading.Split(strings.TrimPrefix(page, "# "), -1) {
+		heading, body, _ := strings.Cut(section, "\n")
+		sections[heading] = body
+	}
+	return sections
 }
 
 // Blocks returns the code blocks of a Markdown page that are in a language.

@@ -39,7 +39,7 @@ type Reading struct {
 	Version string // in the backend's own terms
 }
 
-// Story shows journald's main job, as docs/guides/walkthrough.md does. `journald demo`
+// Story shows journald's main job, as docs/guides/getting-started.md does. `journald demo`
 // plays it in memory, and `make demo` on real servers.
 type Story struct {
 	stepPrinter

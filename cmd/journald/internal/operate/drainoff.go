@@ -14,7 +14,7 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// releaseAll ends the terms of a host that is off, with the operator as their witness (ADR 36).
+// releaseAll ends the terms of a host that is off, with the operator as their witness.
 func (d *drainCommand) releaseAll(ctx context.Context, g *api.GroupRow) error {
 	signer, err := cli.LoadAuthor(ctx, d.Remote)
 	if err != nil {

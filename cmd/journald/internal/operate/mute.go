@@ -66,7 +66,7 @@ func (o *operatorCommand) printMutes(ctx context.Context, scope string) error {
 		return fmt.Errorf("the order was accepted, but the present mutes could not be read: %w", err)
 	}
 	for _, f := range list.Muted {
-		if f.Name == findings.MuteName {
+		if f.Name == findings.Muted {
 			fmt.Fprintln(o.Err, cli.Printable(f.About()+" is "+f.Says))
 		}
 	}

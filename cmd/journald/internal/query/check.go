@@ -177,7 +177,7 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 		list, report.Concerns = &findings.List{}, []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
 	}
 	report.Components, report.Led = list.Components, list.Led
-	isInConcerns := func(f findings.Finding) bool { return f.Group == "" && f.Name != findings.RefusedName }
+	isInConcerns := func(f findings.Finding) bool { return f.Group == "" && f.Name != findings.Refused }
 	list.Findings = slices.DeleteFunc(list.Findings, isInConcerns)
 	list.AddOwn(concerns...)
 	list.Sort()
@@ -195,7 +195,7 @@ func concernOf(f *findings.Finding) concern {
 	switch {
 	case f.Severity == api.Critical:
 		c.code = CheckCritical
-	case f.Name == findings.MuteName:
+	case f.Name == findings.Muted:
 		c.State, c.code = stateName(CheckOK), CheckOK
 	}
 	return c
@@ -243,7 +243,7 @@ func (k *checkCommand) readiness(ctx context.Context) (concerns []api.Concern, e
 	// A single instance that has started with a wrong clock has nothing else to compare it with.
 	if at, err := http.ParseTime(response.Header.Get("Date")); err == nil && time.Until(at).Abs() > api.MaxClockSkew {
 		says := api.DescribeSkew("journald", time.Until(at), "this machine") + api.ClockAdvice
-		concerns = append(concerns, api.Concern{Name: "clock", Severity: api.Warning, Detail: says})
+		concerns = append(concerns, api.Concern{Name: api.FindingClock, Severity: api.Warning, Detail: says})
 	}
 	for line := range strings.Lines(string(text)) {
 		mark, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -309,7 +309,7 @@ func (r *CheckReport) print(out *cli.Printer) error {
 func (r *CheckReport) summary() string {
 	if len(r.Concerns) == 0 {
 		alerts := "no alerts"
-		if slices.ContainsFunc(r.Muted, func(c concern) bool { return c.Name != findings.MuteName }) {
+		if slices.ContainsFunc(r.Muted, func(c concern) bool { return c.Name != findings.Muted }) {
 			alerts = "only muted alerts"
 		}
 		return fmt.Sprintf("%d of %s with a confirmed leader, %s", r.Led, cli.Plural(r.Components, "component"), alerts)
@@ -323,7 +323,7 @@ func (r *CheckReport) summary() string {
 
 // mutedLine describes a mute, or a concern that one holds back.
 func mutedLine(c concern) string {
-	if c.Name == findings.MuteName {
+	if c.Name == findings.Muted {
 		return "note: " + oneLine(c.About+" is "+c.Says) + "\n"
 	}
 	return "muted: " + c.text() + "\n"

@@ -8,7 +8,7 @@ import io.github.leadershipjournal.client.Yield;
 import java.nio.file.Paths;
 
 /**
- * Uses each name that docs/reference/clients.md shows. It is outside the
+ * Uses each name that docs/reference/api.md shows. It is outside the
  * client's package, so it compiles only while they are public.
  */
 final class ManualExample {

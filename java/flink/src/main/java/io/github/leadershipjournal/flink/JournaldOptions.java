@@ -11,7 +11,7 @@ import org.apache.flink.configuration.ConfigOptions;
 import org.apache.flink.configuration.Configuration;
 
 /**
- * The {@code journald.*} options of Flink's configuration. docs/reference/flink-plugin.md lists
+ * The {@code journald.*} options of Flink's configuration. docs/guides/flink.md lists
  * them.
  */
 final class JournaldOptions {
