@@ -37,6 +37,10 @@ var (
 // There are two uses. For a guarded object, such as Flink's ConfigMap, the
 // holder has stopped publishing its leaders. For an observed election,
 // leadership is to move away from the holder.
+//
+// That move costs one lease and one retry period: 15 to 24 s with client-go's defaults, and some 70 s with
+// Druid's elector, which was tested without Druid itself. Any participant may win, even an excluded one,
+// and with Flink and Druid often the former holder.
 func (o *object) reelect(ctx context.Context, doc *projector.Document) (projector.Receipt, error) {
 	if doc.Reelect == "" {
 		return projector.Receipt{}, fmt.Errorf("%w: %s: %w", projector.ErrPermanent, &o.resource, errGuarded)

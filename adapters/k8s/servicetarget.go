@@ -19,7 +19,8 @@ import (
 // Service, one for each IP family. Each slice has its own fence.
 //
 // The annotations of a slice name the last leader, as other targets do. Its
-// endpoint is there only while that leader's term is open. Nothing is cached.
+// endpoint is there only while that leader's term is open. So it stays while the leader is
+// not known, and after a managed lease has expired without a successor. Nothing is cached.
 type serviceTarget struct {
 	*Services
 	namespace, name string

@@ -14,6 +14,7 @@ import (
 
 // FollowServices returns the discovery of Kubernetes Services that follow a leader,
 // or nil if the configuration does not enable it. Call it before Connect.
+// Without the discovery nothing removes the EndpointSlices of an earlier run, which then keep their last endpoint.
 func (t *Targets) FollowServices(read func(func(*view.View))) (projector.Discover, error) {
 	settings := &t.config.Services
 	if !settings.Enabled {

@@ -233,6 +233,8 @@ func (f *fold) tick(ctx context.Context, now *present, sequence uint64) (journal
 //
 // Any replica may answer a read by subject, and one that lags just ends early. So unless
 // it has reached end, the stream's leader is asked whether that was all.
+//
+// NATS reads each of its files of 8 MiB that has one of the records, so a few that lie far apart are slow.
 func (f *fold) eachOn(ctx context.Context, subject string, end uint64, yield func(*journal.Record) error) error {
 	seen := f.sequence
 	var yieldErr error

@@ -192,6 +192,7 @@ func (r *Reader) delays(gap view.Period, last *Outline, wait *view.Wait) (delays
 }
 
 // WasStoppedByOutage reports whether a managed leader has lost its lease while no instance of journald was active.
+// The outage alone does not show that, since a leader that renews on external NATS servers goes on.
 func (r *Reader) WasStoppedByOutage(t *Term) bool {
 	revoke := journal.RevokeOf(r.Find(t.EndedBy).Event.Data)
 	if revoke == nil || revoke.Decision == nil || t.Ending.Cause().Name != "lost" {

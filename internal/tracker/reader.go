@@ -10,6 +10,7 @@ import (
 )
 
 // Reader reads the terms and the downtime of a component from a view.
+// A [Track] would need all records since the last change of the leader, which may be years old.
 type Reader struct {
 	Group     *view.Group
 	Component *view.Component

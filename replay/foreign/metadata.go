@@ -21,6 +21,7 @@ const (
 )
 
 // observePod records a write at level Metadata, and reports whether it could.
+// It can't if the writer has no pod's token, like the parts of the control plane that use client certificates.
 func (a *auditLog) observePod(write observation, e *auditEvent) bool {
 	pods := e.User.Extra[podNameKey]
 	if e.Level != "Metadata" || write.object.resource != "leases" || write.object.name == "" || len(pods) != 1 || pods[0] == "" {

@@ -1,5 +1,6 @@
 # 1, or 3 for a journal that survives the loss of a node, or 5 for two. It can be
-# raised later, and not lowered.
+# raised later, and not lowered. The running pods join the new ones within about a
+# minute. From 1 to 3, journald is down while its journal is copied.
 replicas: 1
 
 fullnameOverride: "" # of all objects. Default: from the release's name. A new one starts an empty journal
@@ -23,6 +24,7 @@ config:
   observe:
     sources: [kubernetes]
   # Lets a Service follow a leader, with the right to write EndpointSlices.
+  # services.namespaces limits that right. Turning it off leaves the slices as they are.
   # services: {enabled: true}
 
 tls:
@@ -47,12 +49,17 @@ service:
   type: "" # default: ClusterIP
   annotations: {}
 
+# templates/rbac.yaml and templates/_rules.tpl have the rights for each part of config.
 rbac:
   create: true
   causes: true # lets the observer read what has happened to the pod, the workload and the node of a leader, and so also prove its crash and tell an outage from an uninstall
 
 # Before an upgrade or a rollback, a Job refuses an invalid config, fewer
 # replicas than the cluster has members, and a journal whose rules are too old.
+# It asks the running journald without an identity, and checks only the config if
+# there is no answer in 10 s, so that one that is down can be repaired. Helm prints
+# its log, and a failed Job stays for an hour. A rollback runs the Job of the
+# revision that it returns to.
 preflight:
   enabled: true
   resources:

@@ -82,6 +82,7 @@ type outageRecorder struct {
 }
 
 // allWatchesWorking reports whether all objects are being observed.
+// A kind of object that journald may not read therefore keeps the interruption of a restart open, also for the other kinds.
 func (c *outageRecorder) allWatchesWorking() bool {
 	for _, f := range c.feeds {
 		if !f.watchHealth.isObserving() {

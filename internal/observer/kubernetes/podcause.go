@@ -129,6 +129,7 @@ func containerCause(s *loss, containers []containerStatus) *journal.TermCause {
 
 // rollout returns the workload of a pod, such as "Deployment web", if that has a newer
 // template than the pod.
+// The strategy Recreate deletes the pods before the Deployment gets its next revision, so that looks like a deletion.
 func (p *podFinder) rollout(ctx context.Context, namespace string, owned *objectMeta) string {
 	const revision = "deployment.kubernetes.io/revision"
 	resources := map[string]string{

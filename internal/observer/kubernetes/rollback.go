@@ -41,6 +41,7 @@ func (f *watchFeed) newestSince(ctx context.Context, revision uint64) (uint64, e
 
 // comparePast finds a server that has gone back and then passed the revision again. Its
 // locks at that revision are not those that the feed has delivered.
+// It needs those deliveries. If that happened while journald was stopped, the feed finds the right holders, but may misdate them.
 func (f *watchFeed) comparePast(ctx context.Context, revision uint64) error {
 	delivered := f.lockTracker.revisionsOf(f)
 	if len(delivered) == 0 {
