@@ -9,7 +9,8 @@ import (
 
 // A newer publisher may add JSON members that this version doesn't know, and
 // they must survive decoding and encoding. At the top level of an event's data,
-// embedding unknownMembers is enough for that.
+// embedding unknownMembers is enough for that. It needs encoding/json/v2: the first
+// version drops unknown members, ignores the case of names, and accepts repeated ones.
 //
 // The nested types (policies, targets, locks, leader info) don't embed it:
 // configuration files share such types, and must reject unknown members. So a

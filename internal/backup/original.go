@@ -113,6 +113,9 @@ func isURL(location string) bool {
 }
 
 // probe asks an HTTP API whether it serves the journal whose id is the URL's fragment. It sends no credentials.
+//
+// It verifies no certificate. So whoever controls the old address of a journal that has moved can pose as the
+// original, and keep that journal passive until `journald promote --force`.
 func probe(ctx context.Context, location string) *segment.Mark {
 	u, err := url.Parse(location)
 	if err != nil {

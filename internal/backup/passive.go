@@ -28,6 +28,8 @@ func (o *Owner) Passive() error { return load(&o.passive) }
 // Admit decides at a start whether this instance may act. It returns an error for a
 // journal that has gone on elsewhere, or with wait tells that to waitFor until the
 // journal is promoted. An archive that is unavailable does not prevent the start.
+//
+// An original that is stopped or out of reach looks like a lost one. So a copy that finds no sign of it acts as the original.
 func (o *Owner) Admit(ctx context.Context, wait bool, waitFor func(reason string)) error {
 	var shown string
 	for start := time.Now(); ; {

@@ -37,6 +37,7 @@ type notification struct {
 	Epoch    journal.Epoch `json:"epoch,omitzero"`
 	Address  string        `json:"address,omitzero"`
 
+	// These are set for a change of leader and for NoLeader. At the end of a crash loop, Downtime counts from its first failure.
 	Cause    *words.Cause `json:"cause,omitzero"` // why the previous leader has stopped
 	Downtime float64      `json:"downtimeSeconds,omitzero"`
 	Delays   []string     `json:"delays,omitempty"` // what has made the downtime long

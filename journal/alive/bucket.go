@@ -49,9 +49,9 @@ type Options struct {
 // write theirs with [Bucket.Renew]. journald watches all of them with
 // [Bucket.Follow], and ends expired leases with [Bucket.Expire].
 //
-// The bucket is kept in memory, so it disappears if its servers restart. Any
-// operation that finds it missing creates it again, unless [Options.Existing]
-// is set.
+// The bucket is kept in memory, since a slow disk would end all leases. So it
+// disappears if its servers restart. Any operation that finds it missing creates
+// it again, unless [Options.Existing] is set.
 //
 // A Bucket is safe for concurrent use, and does not need to be closed.
 type Bucket struct {

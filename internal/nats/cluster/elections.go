@@ -50,6 +50,8 @@ const (
 // one that waits for its disk. That is most of the time that a lease can bear.
 // The pings can tell, so a member that hears a majority starts the election
 // itself. NATS's timeout remains for everything that the pings don't show.
+//
+// Renewing leases with a majority of instances, past NATS, would be a second consensus protocol, and appends would still wait.
 type elections struct {
 	*Member
 	pending     map[string]pendingElection // by group

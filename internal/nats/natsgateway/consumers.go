@@ -52,7 +52,7 @@ func consumerName(owner *access.Identity, name string) string {
 // wants to watch a stream. Its messages go straight to the client and bypass
 // the gateway. So the client must be allowed to read everything that the
 // filters match, and the only way to revoke that access is to delete the
-// consumer; see supervise.
+// consumer; see supervise. The limit readBytes does not apply to its messages.
 func (g *Gateway) createConsumer(
 	ctx context.Context, r *request, stream, name string,
 ) *protocol.Problem {

@@ -18,7 +18,8 @@ import (
 // serveEvent handles an event that a client has published as if directly to the
 // journal's stream. It hands the event to the service, which checks the
 // sender's rights and stores it. The reply is a JetStream acknowledgement, so
-// that ordinary JetStream clients work unchanged.
+// that ordinary JetStream clients work unchanged. The header Nats-Msg-Id is
+// ignored: the service recognizes a repeated event by its source and id.
 //
 // On failure it sends no reply, and returns the problem for the caller to send.
 func (g *Gateway) serveEvent(ctx context.Context, r *request) *protocol.Problem {

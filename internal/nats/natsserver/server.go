@@ -243,6 +243,8 @@ func (s *Server) awaitReady(ctx context.Context, srv *server.Server, fatal <-cha
 
 // serverOptions translates the options for nats-server. New has validated the
 // addresses, so parsing them can't fail here.
+//
+// The number of connections is not limited, and by nats-server's default each can buffer 64 MiB.
 func (s *Server) serverOptions(tags []string) *server.Options {
 	opts := &server.Options{
 		ServerName:         s.opts.Name,

@@ -242,7 +242,8 @@ func (s *Sampler) Run(ctx context.Context) {
 }
 
 // noteDenials records the subjects that the NATS user may not use. NATS reports
-// them only to the connection's error handler, and the request times out.
+// them only to the connection's error handler, and the request times out. A
+// denied question counts as not known, so there is no warning about those members or leases.
 func (s *Sampler) noteDenials() (stop func()) {
 	conn := s.opts.JetStream.Conn()
 	next := conn.ErrorHandler()

@@ -223,7 +223,8 @@ func (s *Sealer) isCheckpointDue() bool {
 }
 
 // End writes a checkpoint for the records since the last one. So changes are
-// detected even if they are made while no instance is running.
+// detected even if they are made while no instance is running. NATS can also
+// silently drop the last records of a damaged file, which only a checkpoint reveals.
 func (s *Sealer) End(ctx context.Context, v *view.View) error {
 	if !s.needsCheckpoint(v) {
 		return nil

@@ -34,6 +34,8 @@ var ErrNone = errors.New("nothing is sealed there")
 //	base              its edge after a restore, written once
 //	keys              the public keys of the instances
 //
+// The tiles take about 32 bytes for each record.
+//
 // Every write is a compare-and-swap, so a Store is safe for concurrent use,
 // even by several processes. It needs no Close.
 type Store struct {
