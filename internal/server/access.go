@@ -43,7 +43,8 @@ const (
 
 	// ownCandidate is the scope of requests about the candidate in the path.
 	// That candidate may make them itself. Any other sender needs the right for
-	// the whole group.
+	// the whole group. A candidate gets all its terms and the group's whole policy,
+	// even if its rule lists only some components.
 	ownCandidate
 
 	// eachEvent means that the handler checks the right for each event
@@ -64,6 +65,7 @@ const accessRecheckInterval = 5 * time.Second
 // A stream may outlive the credentials and rules that admitted it. It is
 // therefore checked again periodically, and counts against the sender's limit
 // of watchers while it is open. That of a browser's session ends with the session.
+// An export is no stream: once it has begun, it runs to its end.
 func (s *Server) withAccessControl(rt route) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) (err error) {
 		var id *access.Identity

@@ -29,7 +29,8 @@ const maxTimelineEntries = 20_000
 //
 // The current view has the components, and an index in memory has their history and the
 // delisted ones. If the index does not reach back far enough yet, the
-// response is partial and says so.
+// response is partial and says so. Without the index a busy day would take seconds to read,
+// and a stored one would be one more format to migrate and to verify.
 func (s *Server) getTimeline(w http.ResponseWriter, r *http.Request) error {
 	query, err := parseQuery(r.URL.RawQuery, "group", "component", "from", "to", "limit", "cursor")
 	if err != nil {

@@ -25,6 +25,7 @@ func isTestimony(e *journal.Event) bool {
 
 // mayTestify lets the right to order suffice for a testimony in the sender's own
 // name. A release can't be approved, so it must not replace a transfer that has to be.
+// It helps only over HTTP, since the role operator has no NATS subject for a release.
 func (s *Service) mayTestify(rules access.Rules, id *access.Identity, e *journal.Event) (may bool) {
 	d, ok := e.Data.(*journal.Release)
 	if !ok || !isTestimony(e) || !strings.HasPrefix(d.Reason, api.HostIsOff+id.Name+": ") {

@@ -15,7 +15,8 @@ import (
 )
 
 // A browser's session is a cookie with the identity from its sign-in, signed with
-// a key that all instances share. It ends when the ID token would.
+// a key that all instances share. It ends when the ID token would, or with
+// that key, which lasts for a day.
 //
 // The cookie must be small. By default nginx has 4,096 bytes for all headers of
 // an answer, among them a Location of up to maxNextLength. Entra ID sends up to

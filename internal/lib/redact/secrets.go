@@ -86,7 +86,8 @@ var userPattern = regexp.MustCompile(`[^\s/:@"'=(]+:[^\s/@"']+@`)
 
 // Secrets hides passwords and tokens in a text. Beyond [URLs] and [Tokens] it
 // hides the values in queries, and everything that follows a word or a flag for
-// a password. Use it for the output of other programs.
+// a password, even a harmless one as in "token: rotated". Use it for the output
+// of other programs.
 func Secrets(text string) string { return hidePasswords(hideURLs(Tokens(text), true)) }
 
 // Prose is [Secrets] for a text that a person has written. It keeps the

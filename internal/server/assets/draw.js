@@ -1,5 +1,5 @@
 // @ts-check
-// Draws the lanes of the timeline.
+// Draws the lanes of the timeline. uPlot or d3 would replace about 90 lines, at the price of a bundler and a generated file.
 import { printable } from "./dom.js";
 import { zoneOffset } from "./time.js";
 import { shortID } from "./words.js";

@@ -76,6 +76,7 @@ const wallClock = (at) => new Date(at - zoneOffset(at));
 
 /**
  * Returns a time in the one form of the page: in its zone, to the second.
+ * If it is typed in again, it is thus slightly before its event.
  * @param {number} at
  */
 export function exact(at) {

@@ -106,7 +106,8 @@ func (c *call) mayBeOld() bool {
 	return c.Cursor != "" && !isWorking && c.last.peeked != c.next.peeked && c.cursorAge() > c.lease()
 }
 
-// restartLease joins, and begins a new chain of heartbeats.
+// restartLease joins, and begins a new chain of heartbeats. The join gives an open term a full lease, since
+// ending it would turn each loss of the bucket, as in a restart of journald, into a failover.
 func (c *call) restartLease(ctx context.Context, key alive.Entry) error {
 	if err := c.join(ctx); err != nil || !c.isMember || c.hasLostTerm() {
 		return err

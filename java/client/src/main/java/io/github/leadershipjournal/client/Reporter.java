@@ -20,6 +20,9 @@ import java.util.function.LongSupplier;
  * {@link Options.Builder#queueSize} events are buffered; if the queue is full,
  * the oldest are dropped, and the current terms are reported again afterwards.
  *
+ * <p>Call {@code granted} and {@link #revoked} for each component from the
+ * elector's own callbacks.
+ *
  * <p>Each term needs a new session. A component's session is over once the host
  * has revoked it, ended it, or reported one that follows it. A late call, such
  * as a confirmation from another thread, does not open it again. The reporter
