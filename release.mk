@@ -1,6 +1,9 @@
 # Targets for releases and generated files. docs/internals/testing.md describes them.
 
+# VERSION is such as 1.2.3 or 1.2.3-rc.1. The files in the archives, the packages and the image get the time
+# SOURCE_DATE_EPOCH, by default that of the commit. tools/release/main.go lists the artifacts.
 DIST ?= dist
+# The name of the image in the manifests and the chart.
 IMAGE ?= leader-journald
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 # Empty: archives packages image kubernetes jars sdk.

@@ -29,7 +29,8 @@ type roleHooks struct {
 	running sync.WaitGroup
 }
 
-// follow carries out journald's answer to a report with this session.
+// follow carries out journald's answer to a report with this session. A program that hangs gets onYield too.
+// It does not count as fit for onFit, whereas one that is stopped does.
 func (h *roleHooks) follow(ctx context.Context, session string, checksPass bool, answer *protocol.LockResult) {
 	isWithdrawn := answer.Epoch != 0 && answer.Epoch == h.yieldedEpoch // the term goes on without its yield
 	isFit := checksPass && answer.HeldBack == ""

@@ -35,6 +35,7 @@ type lockClient interface {
 //
 // It speaks for the program and not for itself. So it does not resign
 // for a leader, and after its start it goes on with the incarnation and the session that the journal has.
+// An outage of the program is therefore not recorded if it lies between a kill of the agent and a restart within staleAfter.
 type roleReporter struct {
 	*Agent
 	client    lockClient

@@ -21,6 +21,9 @@ import (
 // TestLives plays the lives of services against a real journald, and compares journald's answers with
 // the truth that each life has kept. JOURNALD_LIVES is their number, and by default there is one of
 // each kind. Much of the cost is that of an idle journald, so many services share one.
+//
+// A subtest is named after its seed. To repeat TestLives/42, set JOURNALD_SEED=42. If it ran in the gate or
+// in `make soak`, also set JOURNALD_LIVES=27, the number of lives that share a journald there.
 func TestLives(t *testing.T) {
 	kinds := slices.Sorted(maps.Keys(connections))
 	livesPerSite := 3 * len(kinds)

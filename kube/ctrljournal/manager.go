@@ -9,6 +9,13 @@
 //
 // The process must exit when Start returns. No lease can stop a request that is
 // already on its way: for that, the receiver has to compare the [Token].
+//
+// If Start returns an error, or GracefulShutdownTimeout is 0, the runnables may still
+// work. The Lease is then not released, and a standby waits as after a crash. Package
+// [github.com/leadership-journal/journald/kube/leaselock] has a table of the waits.
+//
+// A readyz check may depend on leading, or on a slow start. So after the start, and
+// again after the election, its failures count only once it has passed.
 package ctrljournal
 
 import (

@@ -12,6 +12,35 @@
 //
 // No lease can stop a request that is already on its way: for that, the receiver
 // has to compare the [Token].
+//
+// # When the next leader starts
+//
+// The times are for a LeaseDuration of 15 s, a RenewDeadline of 10 s and a RetryPeriod of 2 s.
+//
+//	OnStartedLeading                   the next leader starts
+//	returns when its work has stopped  at once
+//	returns early                      about 5 s after the process has exited, or after 30 s if it does not exit
+//	returns early, and journald        after 15 s
+//	  has ordered the yield
+//	never returns                      after 15 s
+//
+// After an early return, a standby without this package may start while the old process still runs.
+//
+// # How long a standby waits
+//
+// A leader stops 12 s after its last successful renewal, or as soon as it sees another holder.
+//
+//	situation                                 wait  because
+//	the Lease was released                    none  the work has stopped
+//	the holder's crash is proven              none  likewise; JOURNALD_LOCK_DELAY adds a delay
+//	the holder stops renewing                 15 s  it may still work, also if a namesake has started
+//	a stock elector has released the Lease     2 s  client-go releases before the work has stopped
+//	a stock elector stops renewing            25 s  client-go works on for up to 10 s while it tries to release
+//	the Lease was deleted                     25 s  the holder may still work, and create it again
+//	the Lease does not exist at the start     15 s  it may have been deleted under a holder that still works
+//
+// A standby that is unhealthy or excluded, or not the successor that journald has named, waits 2 to 4 s longer, so that others go first.
+// A stock elector does not.
 package leaselock
 
 import (

@@ -23,7 +23,7 @@ const (
 	callerLease = 15 * time.Second
 )
 
-// callerCommands returns the examples, or CHAOS_CALLER in their place. docs/internals/testing.md has what such a program must do.
+// callerCommands returns the examples, or CHAOS_CALLER in their place. The package's comment has what such a program must do.
 func callerCommands() []string {
 	if command := os.Getenv("CHAOS_CALLER"); command != "" {
 		return []string{command}

@@ -5,8 +5,34 @@
 // read. The workers themselves record when they lead, so the checks do not rely
 // on journald's account of it.
 //
-// Every scenario checks safety, and most also set a limit on availability.
-// `make chaos` runs them, and docs/internals/testing.md explains how.
+// The scenarios kill, freeze and cut off members, fill disks, upgrade, restore, and make an operator's mistakes. Each checks that no
+// acknowledged event is lost, no terms overlap, no read is staler than promised, and no healthy leader is replaced. Most also limit the
+// downtime.
+//
+// # Running it
+//
+// `make chaos` needs root on Linux. CHAOS=wide, full or etcd selects other scenarios, CHAOS_RUN selects them as -run does, and SEED
+// chooses the faults. settings_test.go has the other variables.
+//
+//	make chaos CHAOS_RUN=Loss/open CHAOS_LOSSES=16 SEED=7
+//
+// A failed scenario keeps its directory, in which scenario.log has the faults and terms.log the terms. figures_test.go explains each
+// scenario's line TOTAL. If lateTimer or slowSync is above 0.3 s there, the machine was too slow, and the other times are unreliable.
+//
+// # Extending it
+//
+// A scenario is a test that passes a setup and its faults to withJournald, like those in availability_test.go. Add its name to the
+// selections in settings_test.go, or only CHAOS_RUN runs it.
+//
+// With identities, scenarios such as Loss, Majority and Restore also run the examples for Python and Node, whose work must never overlap.
+// To test a client of your own in their place:
+//
+//	CHAOS_CALLER='ruby /path/candidate.rb' make chaos
+//
+// Like the examples, it gets the arguments GROUP COMPONENT NAME, and the variables JOURNALD_SERVER, JOURNALD_TOKEN_FILE and
+// JOURNALD_CA_FILE. For each step of its work, about ten times a second, it prints an unbuffered line with the Unix time:
+//
+//	1798448400.125 NAME works in epoch 42
 package chaos_test
 
 import (

@@ -4,6 +4,47 @@
 // projector. The search plays its story once as scripted. It then plays it anew for each fault and each preemption
 // that was possible on the way, and so on up to the bounds. The first failure is therefore among the shortest.
 // The judge knows who really holds each lock, so no second implementation of the rules is needed.
+//
+// # Running it
+//
+//	go test -v ./test/search
+//	go test -v ./test/search -run 'TestSearch/^report/partition' # the story partition, over the route report
+//
+// A step is an append, a delivery of records to the projector, a heartbeat, a write to the target, or a replica's request or answer.
+// A preemption delays the next step until all other pending ones have run. One play of a story is a schedule, and JOURNALD_DEPTH limits
+// its faults and preemptions. The story everything has too many kinds of fault for that, and gets half of the depth.
+//
+//	depth  in         a schedule has up to            processor time
+//	1      make test  one fault or one preemption     seconds
+//	2      make gate  any two of them                 minutes
+//	4      make soak  two faults and two preemptions  hours
+//
+// The first failing schedule is printed as numbered sentences, with a command that repeats it through JOURNALD_SCHEDULE. After a fix, run
+// the whole search again, because the fix can change the schedule's steps. If a failure can't be fixed, state the exception in the
+// guarantees, and make the judge accept it in exceptions_test.go.
+//
+// # Extending it
+//
+// stories_test.go has the stories, and the routes by which replicas talk to journald. A story lists only the kinds of fault that can matter
+// to it. One of the races tries them between any two steps. One of the hardships has more kinds but no preemptions, and tries each fault
+// at a few places. A new kind of fault is a faultKind, like those in faults_test.go.
+//
+// A new promise belongs to the judge. Beside the target and verify, it checks that:
+//
+//   - epochs only rise, whichever journal serves, and a fence refuses no rightful leader for long;
+//   - journald stops no healthy leader that reports;
+//   - a lasting outage pages, no all-clear comes while nobody works, and calm times page nobody;
+//   - the report counts no more time as led than its documented limits allow.
+//
+// TestSearchCanFail plants bugs that the search must find.
+//
+// # Limits
+//
+//   - Each fault has only a few fixed durations, and all clocks are right. Most stories shorten long timeouts, such as staleAfter.
+//   - A fault is tried only where its timing can matter, and a schedule ends early if another has already reached the same state.
+//   - Goroutines are not interleaved within a step.
+//   - NATS, HTTP, identities, the delivery of notifications, the adapters and the observers are left to the random tests on real
+//     backends. TestRandomFaults in package candidate adds further faults, such as wrong clocks.
 package search
 
 import (

@@ -2,8 +2,20 @@
 
 // Package upgrade_test plays the last release's manual against this version, and this version's clients against that release.
 //
+// `make test-upgrade` runs it with the Makefile's LAST_RELEASE. It needs root, since journald runs in a network namespace of its own, where
+// clients reach it by a host name. The gate leaves out TestChart, TestGoNames and TestCommandsWithIdentities.
+//
+// A journey runs two replicas of each service. One journey upgrades the server first, and another the clients. Each goes back, goes
+// forward again, and finishes. Of two upgraded replicas, one runs this tree's example, and the other the release's example with this
+// tree's packages. A journey requires that:
+//
+//   - `config validate --server` passes before each change of the server;
+//   - each service hands over and back at every stage, sooner than a lease could expire;
+//   - the workers' own logs show no overlap, and no term beyond those handovers;
+//   - no program takes many more threads or much more memory than in the release, and an agent's footprint does not follow its shards.
+//
 // It finds samples by their content and examples by their path, and does so in both trees. So a new release needs no change here.
-// To test another client, add it to the list in services_test.go.
+// A new client is a row in services_test.go, and a new command a row in commands_test.go.
 package upgrade_test
 
 import (

@@ -3,8 +3,17 @@
 //
 //	release -version 0.1.0 -platforms "linux/amd64 darwin/arm64" [ARTIFACT...]
 //
-// The artifacts are archives, image, jars, kubernetes, packages and sdk. By
-// default, all are built.
+// By default it builds all artifacts. Only jars needs Java, and only sdk Python.
+//
+//	archives    a tar.gz or zip for each platform, and its SBOM in CycloneDX
+//	packages    a deb and an rpm for each architecture of Linux
+//	image       one OCI archive with each architecture of Linux
+//	kubernetes  the chart, and manifests for an observer and a cluster with TLS
+//	jars        the Java client, and the plug-ins for Flink and Druid
+//	sdk         a wheel for pip, and a tgz for npm
+//
+// It changes only the output directory. checksums.txt has a SHA-256 for each
+// file of the latest run, and none for those of earlier runs.
 package main
 
 import (

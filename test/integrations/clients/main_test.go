@@ -2,6 +2,14 @@
 
 // Package clients_test is the conformance suite of the clients. It runs one table of cases
 // with each of them on a real journald, and tests the Java client under further faults.
+//
+// A case is judged by the log of the client's worker, by the leaders that the target has shown, and by what an operator sees at the end.
+// The gate runs the parts campaign and report of the table, and `make test-servers` also the part order. To play one case:
+//
+//	go test -tags servers -run 'TestTable/campaign/an_outage/Node' ./test/integrations/clients
+//
+// A new case is a row of cases in table_test.go. A new client is a clientKind in replica_test.go. For the parts campaign and report it
+// needs a worker, a small program whose arguments and output worker_test.go describes.
 package clients_test
 
 import (

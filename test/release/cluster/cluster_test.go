@@ -2,6 +2,9 @@
 
 // Package cluster_test follows docs/operations/deploy-on-kubernetes.md on a cluster of three nodes,
 // with the image and the manifests of a release. `make test-cluster` runs it.
+//
+// The nodes don't enforce a NetworkPolicy. With cgroup v2 the script isolate enables all controllers in the machine's root cgroup, but
+// the kubelets were tested with cgroup v1 only.
 package cluster_test
 
 import (

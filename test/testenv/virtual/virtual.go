@@ -7,6 +7,9 @@
 // and clients meet in memory, through the package network and
 // [http.DefaultTransport]. NATS opens its own sockets for a cluster and for
 // nats.listen, so tests of these stay in real time.
+//
+// A test uses natsenv.Connect in place of nats.Connect, and [HTTPServer] in
+// place of httptest.NewServer.
 package virtual
 
 import (

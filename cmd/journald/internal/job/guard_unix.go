@@ -167,6 +167,9 @@ func (p *parent) follow(onOrder func(order)) <-chan order {
 
 // Guard is the work of the guard's process, which must exit afterwards. It returns the
 // job's will if it has proof that its parent and all processes of the command have ended.
+//
+// The parent's end shows as the end of its pipe, after which it can't start the command
+// again. A frozen parent keeps the pipe open, and so gives no proof.
 func Guard(args []string) (will []byte, err error) {
 	var ignored signalSet
 	if len(args) < 2 {

@@ -43,6 +43,7 @@ var ErrGuardEnded = errors.New("its guard has ended")
 type Lease func() (left, whole time.Duration)
 
 // Job is a command, which gets the descriptors and ignored signals that this process was started with.
+// This process keeps its own copies, so a pipe stays open until it exits too.
 type Job struct {
 	Command []string
 	Env     []string

@@ -104,6 +104,7 @@ func (o *runCommand) runCandidate(
 }
 
 // recordBrokenJob tells journald that this host can't start a job, since nobody may read its exit code.
+// With a Lease it tells nothing, so only --alert-after notices the fault.
 func (o *runCommand) recordBrokenJob(ctx context.Context) {
 	if !o.isJob || o.lease != "" {
 		return

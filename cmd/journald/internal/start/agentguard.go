@@ -49,7 +49,8 @@ func addGuard(o *agent.Options, logger *slog.Logger, s *agent.LoadedConfig) *job
 	return guard
 }
 
-// AgentGuard is the process of an agent's guard.
+// AgentGuard is the process of an agent's guard. Unlike that of `journald run` it proves no crash, so the
+// successor waits for the lease, or for the agent's restart.
 func AgentGuard(args []string) error { return job.GuardWork(args, revoke) }
 
 // revoke logs only after the hook, since a write to the log may block.

@@ -33,7 +33,8 @@ final class DatabaseCheck implements LeadershipHealthCheck {
   /**
    * Returns a query on a second connector of Druid's, which has the same settings
    * and its own pool. A slow database exhausts the pool of the leader alone, so a
-   * wait for that pool would look like the leader's own fault.
+   * wait for that pool would look like the leader's own fault. So the check does
+   * not notice that Druid's pool is exhausted.
    */
   static Callable<?> query(Injector injector) {
     return query(

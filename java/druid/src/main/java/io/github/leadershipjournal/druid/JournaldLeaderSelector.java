@@ -164,7 +164,10 @@ final class JournaldLeaderSelector implements DruidLeaderSelector, Place.Terms {
     }
   }
 
-  /** Leaves the election to Druid. A place needs a supervisor, so its term ends first. */
+  /**
+   * Leaves the election to Druid until the process restarts. Its terms then have no revision. A
+   * place needs a supervisor, so its term ends first.
+   */
   private void fallBack(Throwable cause) {
     if (threads.isShutdown()) {
       return; // Druid stops, and has closed what the supervisor used

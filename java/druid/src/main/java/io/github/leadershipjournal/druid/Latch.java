@@ -33,6 +33,9 @@ import org.apache.zookeeper.data.Stat;
  * <p>A node on which nothing but folders fail has its mark in {@code _OVERLORD.partly-fit}, and the
  * mark's name goes on with those checks. So a folder that fails everywhere hides no other fault.
  *
+ * <p>A place outlasts its node's connection. So after an outage of ZooKeeper nobody leads until the
+ * first node in the latch has reconnected, or its session has ended.
+ *
  * <p>Requests are not repeated, so that none outlasts an outage. Thread-safe.
  */
 final class Latch {

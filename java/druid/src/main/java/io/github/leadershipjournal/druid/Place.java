@@ -30,7 +30,10 @@ import org.apache.druid.discovery.DruidLeaderSelector;
  * Druid's becomeLeader is interrupted only once it has run for {@link #START_GRACE}.
  */
 final class Place implements DruidLeaderSelector.Listener {
-  /** After so long the next leader begins, though this one has not stopped. */
+  /**
+   * After so long the next leader begins, though this one has not stopped. So a
+   * log on a disk that hangs delays a failover by at most this time.
+   */
   static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   /**

@@ -18,6 +18,9 @@ import org.apache.druid.server.DruidNode;
  * all its threads are blocked (druid #16272). Any answer passes, also a refused handshake.
  *
  * <p>A run does not wait for its request, since a busy server may take longer than a run has.
+ *
+ * <p>It passes while only the requests that Druid limits are stuck, such as those under {@code
+ * druid.coordinator.server.maxConcurrentRequests}.
  */
 final class PortCheck implements LeadershipHealthCheck {
   static final String NAME = "http";

@@ -33,7 +33,7 @@ import org.apache.zookeeper.KeeperException;
  *
  * <p>Overload follows the leader, so only one leader in an hour gives way for its silence. While
  * the next one is silent, all nodes report that as their failure: journald then pages, and finds
- * nobody to whom it could order a yield.
+ * nobody to whom it could order a yield. A transfer needs {@code --force} meanwhile.
  */
 final class Supervisor {
   private static final Duration LOOK = Duration.ofSeconds(1);

@@ -15,7 +15,10 @@ final class FatalErrors {
 
   private final AtomicReference<String> logged = new AtomicReference<>();
 
-  /** Listens to Flink's log from now on, if that is written by Log4j 2. */
+  /**
+   * Listens to Flink's log, if that is written by Log4j 2, until Log4j reloads
+   * its configuration.
+   */
   static FatalErrors listen() {
     FatalErrors errors = new FatalErrors();
     try {

@@ -70,7 +70,10 @@ final class JournaldOptions {
     return Optional.of(options.build());
   }
 
-  /** What journald calls this JobManager. */
+  /**
+   * What journald calls this JobManager. Of two with one name journald hears
+   * only the leader, so it knows of no standby and replaces no unhealthy leader.
+   */
   static String candidate(Configuration configuration) {
     return configuration.getOptional(CANDIDATE).orElseGet(JournaldOptions::host);
   }

@@ -180,6 +180,7 @@ final class Reports implements Terms {
     reporter.close();
   }
 
+  /** Only a process that has led can end elections, since that needs a session. */
   private synchronized void endElections(String reason) {
     if (session != null && !session.equals(unreported)) { // journald would refuse an unknown one
       Components.PERMANENT.forEach(component -> reporter.ended(component, session, reason));
