@@ -8,8 +8,8 @@ import (
 	"github.com/leadership-journal/journald/policy"
 )
 
-// LeaderUnpublished pages for a guarded system that renews its lock, but has shown no leader for graceAfterErase.
-// That is FLINK-40114.
+// LeaderUnpublished pages for a guarded system that renews its lock, but has shown no leader for graceAfterErase
+// (rule LeaderUnpublished). That is FLINK-40114.
 
 // updateLeaderUnpublishedAlert raises or clears the alert LeaderUnpublished.
 //

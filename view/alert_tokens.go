@@ -31,6 +31,8 @@ func (f *recordApplier) noteToken() {
 // forgetTokens is for an operator who ends an election, and so answers for its fence.
 func (c *Component) forgetTokens() { c.LastMarked = 0 }
 
+// updateMixedEpochsAlert warns while epochs are above sequences, and a component has both marked and unmarked candidates
+// (rule MixedEpochs).
 func (d *decider) updateMixedEpochsAlert() {
 	g, c := d.group, d.component
 	if !g.hasHigherEpochs() || !g.hasMixedTokens(c) {
@@ -44,6 +46,8 @@ func (d *decider) updateMixedEpochsAlert() {
 	})
 }
 
+// updateLowEpochAlert pages if the newest leader is unmarked, and the sequence of its grant is below the epoch of an earlier marked
+// leader (rule LowEpoch).
 func (d *decider) updateLowEpochAlert() {
 	holder := d.group.holderWithLowEpoch(d.component)
 	if holder == "" {

@@ -11,8 +11,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// TwoHolders pages while two living processes both report that they lead: a displaced holder beside the new one, two
-// processes under one name, or an elected leader beside the holder of a lock outside journald. It changes no term.
+// TwoHolders pages while two living processes both report that they lead (rule TwoHolders): a displaced holder beside the new one,
+// two processes under one name, or an elected leader beside the holder of a lock outside journald. It changes no term.
 
 // maxDisputes is the number of disputes that one term remembers.
 const maxDisputes = 64

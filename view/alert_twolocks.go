@@ -8,7 +8,8 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// TwoLocks warns if the living candidates of one component contend for different locks, so that two systems share a group.
+// TwoLocks warns if the living candidates of one component contend for different locks, so that two systems share a group
+// (rule TwoLocks).
 
 // updateTwoLocksAlert warns of living candidates of two locks in one component. It is one alert for the group, which is what they share.
 func (d *decider) updateTwoLocksAlert() {

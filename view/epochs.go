@@ -8,9 +8,13 @@ import (
 	"github.com/leadership-journal/journald/journal"
 )
 
-// Rule Epoch: the rules know a term only by the sequence of its grant. Users get its epoch, which counts the
-// records too, but leaps ahead to the number that a takeover states. Only answers are translated, and only
-// here. No rule reads an epoch, so that a wrong clock changes no decision.
+// Rule Epoch: the rules know a term only by the sequence of its grant. Users get its epoch, which counts the records too, but leaps
+// ahead to the number that a takeover states. Only answers are translated, and only here. No rule reads an epoch, so that a wrong
+// clock changes no decision.
+//
+// The clock of each grant would need a number in each session and a floor for delisted names, and any glitch would spoil it.
+// Evidence from clients misses jobs, an operator's command comes late, and refusing to create a journal implicitly misses copies.
+// Skipping sequences at each start would leave gaps for checkpoints, the archive and imports to handle.
 
 // epochLeap says that a record has this epoch, and that the next ones count on from it.
 type epochLeap struct {
