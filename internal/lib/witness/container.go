@@ -24,6 +24,7 @@ type Container struct {
 
 // OwnContainer describes the container of this process for [ParseContainer]. Outside of a pod it returns "".
 // The pod's name and namespace may be guessed, since its UID has to match too.
+// A token in /dev/termination-log would identify it too, but would disable FallbackToLogsOnError.
 func OwnContainer(likelyNamespace string) string {
 	if os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
 		return ""

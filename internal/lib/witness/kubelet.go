@@ -120,6 +120,7 @@ type containerWatch struct {
 	seenRunning map[string]bool // by container id
 }
 
+// judge relies on the kernel, which kills the other processes of a container when its main one exits.
 func (w *containerWatch) judge(p *pod) *Proof {
 	if p.Metadata.UID != w.UID || p.Spec.HostPID || p.Spec.SharesPIDs {
 		return nil

@@ -146,6 +146,7 @@ func (t *trace) erase() {
 }
 
 // identify names a file so that no copy has the same name. It fails for one that another kernel or user could have locked.
+// A machine that is cloned from a leader's memory believes that it holds the lease too, which no lock can prevent.
 func identify(file *os.File) (string, error) {
 	var stat syscall.Stat_t
 	var system syscall.Statfs_t

@@ -61,9 +61,10 @@ func newReplay(r *cli.Remote) *cobra.Command {
 			"that from --from to the journal's first record. The time before the first leader is no gap\n" +
 			"once that leader has come. Open terms that were not confirmed\n" +
 			"are listed apart: the leader was elected, and had not reported its address. Such terms\n" +
-			"of less than a second are listed only if you name one component.\n\n" +
+			"of less than a second are listed only if you name one component. With -o jsonl, downtime\n" +
+			"that was recorded late is missing.\n\n" +
 			"--as-scenario writes the events of a group as a scenario for `journald test`. The\n" +
-			"scenario is run before it is written.\n\n" +
+			"scenario is run before it is written. That needs the right to read the whole group.\n\n" +
 			"An exported file is checked by its checksums. `journald verify --file` checks the hash\n" +
 			"of each record.",
 		Example: "  journald replay --gaps --from -24h                was there always a leader?\n" +

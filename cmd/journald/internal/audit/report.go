@@ -35,15 +35,17 @@ func newReport(r *cli.Remote) *cobra.Command {
 			"Downtime is the time without a leader, as in `journald replay --gaps`. Availability is the\n" +
 			"share of the known time with a leader, so unobserved time neither raises nor lowers it.\n" +
 			"Nor does UNHEALTHY, the time in which the leader failed its checks or was in a crash loop.\n" +
+			"That can still grow for a past range while the loop goes on.\n" +
 			"If journald does not know when a leader stopped, it prints bounds, such as 12s+ or ≤99.9%.\n" +
 			"For a job, read the number of failed runs, which count as failovers.\n\n" +
 			"A term ends with a failover for these causes:\n" +
 			"  expired           the leader stopped renewing its lease\n" +
-			"  lost              it reported that it had lost its lock\n" +
+			"  lost              it reported that it had lost its lock, or its lease ran\n" +
+			"                    out in an outage of journald, which why tells apart\n" +
 			"  failed            it reported a failure, or crashed\n" +
 			"  unhealthy         it failed its checks\n" +
 			"  confirm-timeout   it never reported its address\n" +
-			"  no-successor      it stepped down, and nobody led for leaderlessAfter\n" +
+			"  no-successor      it stepped down or was moved, and nobody followed in time\n" +
 			"It ends with a handover if it was moved (transfer, balance, excluded, switchover) or stepped\n" +
 			"down by itself (released). Any other end, such as superseded, is unclear. A cause in Kubernetes\n" +
 			"takes precedence: rollout, eviction, deletion, crash, oom-kill, exit, node-not-ready or\n" +

@@ -36,7 +36,8 @@ func newWhatif(r *cli.Remote) *cobra.Command {
 		Long: "Apply another policy to the journal of a server or an exported file. Print the yields,\n" +
 			"holds, alerts, grants and times without a leader that would differ. The file has the\n" +
 			"format of `policy` in the configuration. Keys that it leaves out stay as in the journal.\n" +
-			"With GROUP the policy is for that group, otherwise for all groups.\n" +
+			"With GROUP the policy is for that group, otherwise for all groups. You need the right\n" +
+			"to read the whole group. Without the role auditor, name it, or an export is tried and refused.\n" +
 			"  confirmWithin: 60s\n" +
 			"  health: {failureThreshold: 5}\n\n" +
 			"The events of services, observers and operators stay the same. Their reaction to another\n" +
