@@ -97,7 +97,9 @@ func TestHostAndEpoch(t *testing.T) {
 	require.Contains(t, plain.await("warn"), "lack epochs()")
 	name, err := os.Hostname()
 	require.NoError(t, err)
-	require.Equal(t, map[string]string{journal.HostLabel: cmp.Or(os.Getenv("NODE_NAME"), name)}, labelsOf("jm-2"))
+	// Without the second label it would page with LowEpoch after a leader that had epochs.
+	labels := map[string]string{journal.HostLabel: cmp.Or(os.Getenv("NODE_NAME"), name), journal.TokenLabel: journal.NoToken}
+	require.Equal(t, labels, labelsOf("jm-2"))
 }
 
 // journald is down when the host starts, and restarts several times. The host

@@ -355,7 +355,7 @@ final class ReporterState {
     Map<String, String> labels = new TreeMap<>();
     labels.put(LOCK_LABEL, options.lock);
     labels.put(HOST_LABEL, options.host);
-    labels.put(TOKEN_LABEL, options.epochs ? "true" : "");
+    labels.put(TOKEN_LABEL, options.epochs ? "true" : "none");
     labels.values().removeIf(String::isEmpty);
     return newEvent("join", "")
         .with("candidate", options.candidate)

@@ -360,7 +360,7 @@ final class ReporterStateTest {
   void aJoinNamesTheLock() throws Exception {
     Options options = Options.of("http://j", "g", "c").components("web").lock("zk:/a").build();
     String join = Json.write(new ReporterState(options, () -> now).nextBatch().get(0).json);
-    assertTrue(join.contains("\"leadership-journal.io/lock\":\"zk:/a\"}"), join);
+    assertTrue(join.contains("\"leadership-journal.io/lock\":\"zk:/a\","), join);
   }
 
   @Test
