@@ -133,7 +133,7 @@ spec:
             description: >-
               The leader may pass on the sequence of its grant, as clients of 0.8.0 do, after an earlier leader has passed on a higher
               epoch. `journald check {{ $labels.group }}` names it. Upgrade it, or transfer to an upgraded candidate, which ends the alert.
-              To go back to old clients for good, stop all candidates, empty the fence, and run `journald forget
+              To go back to old clients for good, stop all candidates, empty your database's table of epochs, and run `journald forget
               {{ $labels.group }}/{{ $labels.component }} --reason ...`.
         - alert: MixedEpochs
           expr: 'max without (name) (journald:alerts_open{name="MixedEpochs"})'
@@ -143,7 +143,7 @@ spec:
             components: *shared
             description: >-
               Some candidates pass on epochs, and others may pass on the lower sequences, as clients of 0.8.0 do. A fence refuses those once
-              one of the first has led. `journald check {{ $labels.group }}` names the candidates to upgrade. The host of a job counts until
+              an upgraded one has led. `journald check {{ $labels.group }}` names the candidates to upgrade. The host of a job counts until
               the job has run twice without it.
         - alert: OverlappingTerms
           expr: 'max without (name) (journald:alerts_open{name="OverlappingTerms"})'
