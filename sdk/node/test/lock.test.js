@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reporter } from "leader-journald";
+import { Monitor } from "../src/clock.js";
 import { recorder, scripted } from "./fixtures.js";
 /** @import { TestContext } from "node:test" */
 
@@ -55,6 +56,16 @@ test("the election goes on without journald", async (t) => {
   (await server.next()).reply(503, '{"detail": "no majority"}');
   assert.equal(await reporter.waitTurn(), true);
   assert.deepEqual(logger.warnings, [`shop/beat: ${server.url}: 503 no majority`]);
+  await reporter.close();
+});
+
+test("the pause after a failure is random", async (t) => {
+  const { server, reporter, open } = await joined(t);
+  t.mock.method(Math, "random", () => 0.75);
+  const wait = t.mock.method(Monitor.prototype, "wait");
+  open.reply(503, "{}");
+  await server.next();
+  assert.ok(wait.mock.calls.some((call) => call.arguments[1] === 625));
   await reporter.close();
 });
 

@@ -1,5 +1,6 @@
 import unittest
 from typing import override
+from unittest import mock
 
 from fixtures import PATIENCE, Request, Scripted
 from leader_journald import Reporter
@@ -50,6 +51,13 @@ class LockTest(unittest.TestCase):
             self.server.next().reply.set_result((503, '{"detail": "no majority"}'))
             self.assertTrue(self.reporter.wait_turn())
         self.assertIn("503 no majority", logs.output[0])
+
+    def test_the_pause_after_a_failure_is_random(self) -> None:
+        with mock.patch("random.uniform", return_value=0.625), self.assertLogs("leader_journald"), self.reporter:
+            with mock.patch.object(self.reporter._monitor, "wait", wraps=self.reporter._monitor.wait) as wait:
+                self.join().reply.set_result((503, "{}"))
+                self.server.next()
+            self.assertIn(mock.call(mock.ANY, 0.625), wait.call_args_list)
 
     def test_a_resignation_hides_no_loss(self) -> None:
         with self.reporter:
