@@ -38,8 +38,8 @@ const (
 	Alert   = "alert"   // a missing leader raises the alert LeaderUnpublished
 	Reelect = "reelect" // journald also makes the system elect again
 
-	// Restore used to write the erased entry back. It now acts as Alert,
-	// because a running system would only erase the entry again.
+	// Restore is the default in stored policies. It acts as Alert, because a
+	// running system would only erase an entry again that journald wrote back.
 	Restore = "restore"
 )
 

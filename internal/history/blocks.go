@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
 
 	"github.com/leadership-journal/journald/internal/history/records"
 	"github.com/leadership-journal/journald/journal"
@@ -71,7 +71,7 @@ func (h *Views) RecordOfTerm(ctx context.Context, sequence uint64) (_ journal.Re
 	if !ok {
 		return journal.Record{}, false
 	}
-	text, err := s2.Decode(nil, b.packs[i/recordsPerPack])
+	text, err := snappy.Decode(nil, b.packs[i/recordsPerPack])
 	if err != nil {
 		return journal.Record{}, false
 	}
@@ -84,7 +84,7 @@ func (h *Views) readBlock(ctx context.Context, number uint64) *block {
 	b, size, last := &block{number: number}, 0, (number+1)*blockRecords-1
 	var text []byte
 	pack := func() {
-		packed := bytes.Clone(s2.Encode(nil, text)) // without the room for the worst case
+		packed := bytes.Clone(snappy.Encode(nil, text)) // without the room for the worst case
 		b.packs, size, text = append(b.packs, packed), size+len(packed), text[:0]
 	}
 	// After an error the block lacks records, whose single reads will report it.

@@ -22,8 +22,8 @@ func lastsAfter(name string) time.Duration {
 		return restartTime
 	case api.FindingObservers, api.FindingArchive: // a new active instance has to catch up with them
 		return 2 * time.Minute
-	case api.FindingActive, api.FindingProjector, api.FindingLeases, api.FindingAppends, api.FindingNotifications: // NATS elects, and another instance takes over
-		return 30 * time.Second
+	case api.FindingActive, api.FindingProjector, api.FindingLeases, api.FindingAppends, api.FindingNotifications:
+		return 30 * time.Second // NATS elects, and another instance takes over
 	}
 	return 15 * time.Second
 }

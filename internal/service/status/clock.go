@@ -61,6 +61,7 @@ func (s *Sampler) reportClock(r *Report, last view.ClockStep) {
 		}
 	}
 	if len(faults) > 0 {
-		r.Checks = append(r.Checks, api.Concern{Name: api.FindingClock, Severity: api.Warning, Detail: strings.Join(faults, "; ") + api.ClockAdvice})
+		r.Checks = append(r.Checks,
+			api.Concern{Name: api.FindingClock, Severity: api.Warning, Detail: strings.Join(faults, "; ") + api.ClockAdvice})
 	}
 }

@@ -45,7 +45,10 @@ func (s *Sampler) reportReceivers(r *Report) {
 		r.Receivers = append(r.Receivers, receiver)
 	}
 
-	c := api.Concern{Name: api.FindingNotifications, Detail: fmt.Sprintf("%d of %d receivers known to work", counts[api.Delivering], len(r.Receivers))}
+	c := api.Concern{
+		Name:   api.FindingNotifications,
+		Detail: fmt.Sprintf("%d of %d receivers known to work", counts[api.Delivering], len(r.Receivers)),
+	}
 	switch {
 	case counts[api.Failing] > 0:
 		c.Severity = api.Warning

@@ -88,7 +88,7 @@ labels:
 {{- else if not (or .Values.config.insecure (and (include "journald.hasIdentities" .) (eq (include "journald.scheme" .) "https"))) -}}
   {{- fail (join "\n" (list "choose who may reach journald's API:"
     "  clients with identities:     --set tls.secretName=SECRET -f FILE, with config.auth in FILE (see docs/operations/deploy-on-kubernetes.md)"
-    "  any pod, without TLS:        --set config.insecure=true (as in charts up to 0.7.0; without config.auth any pod may move any leader)"
+    "  any pod, without TLS:        --set config.insecure=true (without config.auth any pod may move any leader)"
     "  no pod, to observe only:     --set loopback=true (one replica, for a port-forward)")) -}}
 {{- end -}}
 {{- end }}
