@@ -90,7 +90,11 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	records, cpu, start := lastSequence(b, p), p.CPU(), time.Now()
 	sleepUntil(ctx, start.Add(measured))
 	took, cores := all.takeLatencies(), (p.CPU()-cpu).Seconds()/time.Since(start).Seconds()
-	require.Equal(b, records, lastSequence(b, p), "heartbeats must not add records")
+	var added api.Records
+	require.NoError(b, journald.NewClient().Get(b.Context(), fmt.Sprint(p.URL(), "/v1/events?from=seq:", records+1), &added))
+	for _, r := range added.Records { // the checkpoint of the joins may come this late
+		require.Equal(b, "checkpoint", r.Kind, "heartbeats must not add records: %s", r.Event)
+	}
 	cancel()
 	all.ended.Wait()
 	require.NoError(b, errors.Join(all.errs...))
