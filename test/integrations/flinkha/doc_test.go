@@ -5,7 +5,7 @@
 // a real API server that fails on request, and with ZooKeeper HA.
 //
 // Without further settings two short cases run. The tag interop runs the
-// tables of docs/reference/benchmarks.md, which takes about an hour.
+// whole comparison with Flink alone, which takes about an hour.
 //
 // Cases with an application start a release from PyPI by its own scripts. The
 // others take that release's jars, or Flink 1.20 from Maven Central by pom.xml.

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestTable reproduces the tables in docs/reference/benchmarks.md and logs its figures.
+// TestTable compares Flink with and without the plug-in, and logs its figures.
 func TestTable(t *testing.T) {
 	for _, row := range table() {
 		t.Run(row.name, row.run)
