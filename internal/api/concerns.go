@@ -2,6 +2,8 @@ package api
 
 // The names of the findings about journald itself. Their comments are the entries of the runbook.
 const (
+	// FindingJournald is what `journald check` itself reports if it gets no answer. Check the instances, `--server` and your credentials.
+	FindingJournald = "journald"
 	// FindingActive is critical if no instance has been active for 20 s. Start the instances, and bring back a majority.
 	FindingActive = "active"
 	// FindingLeases is critical if no lease could be renewed for 20 s, so managed leaders stop. Bring back a majority.

@@ -91,6 +91,11 @@ func TestGeneratedRunbook(t *testing.T) {
 		describeFindings(t, "internal/api/findings/names.go"))
 	fmt.Fprintf(page, "\n## Findings about journald\n\nTheir text in `journald check` has the cause and the remedy.\n\n%s",
 		describeFindings(t, "internal/api/concerns.go"))
+	alerts := regexp.MustCompile(`Alert\w+ += "(\w+)"`).FindAllStringSubmatch(readFiles(t, root+"view/alert_table.go"), -1)
+	require.NotEmpty(t, alerts)
+	for _, alert := range alerts {
+		require.Regexp(t, `(?m)^(### |\* .)`+alert[1]+`\b`, page.String(), "each alert needs an entry")
+	}
 	section := regexp.MustCompile(`"([^"]+)" in docs/(\S+\.md)`)
 	docpage.CheckGeneratedFile(t, root+"docs/operations/runbook.md", section.ReplaceAllStringFunc(page.String(), func(text string) string {
 		parts := section.FindStringSubmatch(text)

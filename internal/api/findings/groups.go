@@ -158,7 +158,7 @@ func (j judge) addLeader(c *api.ComponentRow) {
 	case c.LastHolder != "" && !c.Overdue && (c.Vacancy == journal.EndLapsed || c.Vacancy == journal.EndUnmeasured):
 		warn(LeaseExpired, c.LastHolder+" has lost its lock, and nobody has taken over")
 	case c.Overdue && c.Vacancy != journal.EndFinished:
-		warn(view.AlertNoSuccessor, "nobody has led since "+timeText(c.LeaderlessSince))
+		warn(NoSuccessor, "nobody has led since "+timeText(c.LeaderlessSince))
 	}
 }
 

@@ -8,6 +8,8 @@ const (
 	LeaseExpired = "LeaseExpired"
 	// ReportsStopped warns that a leader has missed its reports. LeaderSilent follows if that lasts.
 	ReportsStopped = "ReportsStopped"
+	// NoSuccessor warns that nobody has led for `leaderlessAfter`, while no critical alert says so.
+	NoSuccessor = "NoSuccessor"
 	// TransferOverdue warns that a scheduled transfer has not begun. `journald describe` says what keeps the successor from leading.
 	TransferOverdue = "TransferOverdue"
 	// ForcedTransfer warns that a leader fails its checks, and stays because a transfer to it was forced.

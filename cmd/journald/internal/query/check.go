@@ -124,7 +124,7 @@ func (k *checkCommand) run(ctx context.Context, group string) error {
 		// A failed request is a result too, and is printed as a report.
 		report = &CheckReport{
 			Concerns: []concern{{
-				Name: "journald",
+				Name: api.FindingJournald,
 				Says: redact.URLs(err.Error()),
 				code: checkCodeOf(ctx, err),
 			}},
@@ -174,7 +174,8 @@ func (k *checkCommand) collect(ctx context.Context, group string) (*CheckReport,
 		return nil, err
 	}
 	if err != nil { // the instance's own faults tell why it can't list the groups
-		list, report.Concerns = &findings.List{}, []concern{{Name: "journald", Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
+		list = &findings.List{}
+		report.Concerns = []concern{{Name: api.FindingJournald, Says: redact.URLs(err.Error()), code: checkCodeOf(ctx, err)}}
 	}
 	report.Components, report.Led = list.Components, list.Led
 	isInConcerns := func(f findings.Finding) bool { return f.Group == "" && f.Name != findings.Refused }
