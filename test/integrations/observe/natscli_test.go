@@ -28,6 +28,6 @@ func TestNATSCommand(t *testing.T) {
 
 	shell.Run("journald publish grant flink.prod/restserver candidate=jm-1 session=s1")
 	shell.Run("journald publish confirm flink.prod/restserver candidate=jm-1 session=s1 address=http://jm-1:8081")
-	shell.Replace = []string{`"sequence":120,"epoch":118`, `"sequence":…,"epoch":…`}
+	shell.Replace = []string{`"sequence":120`, `"sequence":…`, "3218668584968", "…"}
 	shell.Follow(docpage.Read(t, "../../../docs/guides/targets.md", "NATS key-value bucket"))
 }
