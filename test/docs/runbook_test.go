@@ -66,7 +66,11 @@ func describeFindings(t *testing.T, source string) string {
 		if constant, ok := node.(*ast.ValueSpec); ok {
 			words := strings.Fields(constant.Doc.Text())
 			require.NotEmpty(t, words, "%s needs a comment", constant.Names[0])
-			fmt.Fprintf(&b, "* `%s` %s\n", strings.Trim(constant.Values[0].(*ast.BasicLit).Value, `"`), strings.Join(words[1:], " "))
+			name := constant.Names[0].Name
+			if text, ok := constant.Values[0].(*ast.BasicLit); ok {
+				name = strings.Trim(text.Value, `"`)
+			}
+			fmt.Fprintf(&b, "* `%s` %s\n", name, strings.Join(words[1:], " "))
 		}
 	}
 	return b.String()

@@ -1,5 +1,7 @@
 package findings
 
+import "github.com/leadership-journal/journald/view"
+
 // The names of the findings about elections that are no alerts. Their comments are the entries of the runbook.
 const (
 	// Paused warns that a group has no failover until `journald resume`.
@@ -9,7 +11,7 @@ const (
 	// ReportsStopped warns that a leader has missed its reports. LeaderSilent follows if that lasts.
 	ReportsStopped = "ReportsStopped"
 	// NoSuccessor warns that nobody has led for `leaderlessAfter`, while no critical alert says so.
-	NoSuccessor = "NoSuccessor"
+	NoSuccessor = view.AlertNoSuccessor
 	// TransferOverdue warns that a scheduled transfer has not begun. `journald describe` says what keeps the successor from leading.
 	TransferOverdue = "TransferOverdue"
 	// ForcedTransfer warns that a leader fails its checks, and stays because a transfer to it was forced.
