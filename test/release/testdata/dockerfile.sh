@@ -8,7 +8,7 @@ mkdir "$storage"
 mount -t tmpfs tmpfs "$storage"
 buildah() { command buildah --root "$storage/root" --runroot "$storage/run" --storage-driver vfs "$@"; }
 
-go mod download
+go mod download -modfile=newest.mod
 base=$(buildah from scratch)
 buildah add "$base" debian.tar /
 buildah config --env PATH=/usr/local/go/bin:/usr/bin --env GOPATH=/go --env GOPROXY=off --env "GOFLAGS=$GOFLAGS" "$base"
