@@ -63,15 +63,17 @@ func describeFindings(t *testing.T, source string) string {
 	require.NoError(t, err)
 	var b strings.Builder
 	for node := range ast.Preorder(file) {
-		if constant, ok := node.(*ast.ValueSpec); ok {
-			words := strings.Fields(constant.Doc.Text())
-			require.NotEmpty(t, words, "%s needs a comment", constant.Names[0])
-			name := constant.Names[0].Name
-			if text, ok := constant.Values[0].(*ast.BasicLit); ok {
-				name = strings.Trim(text.Value, `"`)
-			}
-			fmt.Fprintf(&b, "* `%s` %s\n", name, strings.Join(words[1:], " "))
+		constant, ok := node.(*ast.ValueSpec)
+		if !ok {
+			continue
 		}
+		words := strings.Fields(constant.Doc.Text())
+		require.NotEmpty(t, words, "%s needs a comment", constant.Names[0])
+		name := constant.Names[0].Name
+		if text, ok := constant.Values[0].(*ast.BasicLit); ok {
+			name = strings.Trim(text.Value, `"`)
+		}
+		fmt.Fprintf(&b, "* `%s` %s\n", name, strings.Join(words[1:], " "))
 	}
 	return b.String()
 }
