@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -377,4 +378,23 @@ func TestQuestionsAboutManyGroupsExtendTheLiveIndex(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.True(t, indexes.Live().Extent().StartsBefore(all.From))
+}
+
+// unreadableWhole can be read only by subject.
+type unreadableWhole struct{ Log }
+
+func (unreadableWhole) Follow(context.Context, uint64, func([]journal.Record) error) error {
+	return errors.New("another group's record is damaged")
+}
+
+func TestAGroupIsAnsweredIfTheLiveIndexCannotGrow(t *testing.T) {
+	p := newPast(t, generated(t, generate.Source{Seed: 1, Records: 600}), 200, 0)
+	p.views.Log = unreadableWhole{p}
+	indexes := &Timelines{views: p.views, extendLock: make(chan struct{}, 1)}
+	indexes.beginLive()
+	indexes.groupsRead.Store(groupsPerStep - 1)
+	all := timeline.Range{From: replay.Position{Sequence: 1}}
+	index, err := indexes.ForRange(t.Context(), "shop", all, time.Now())
+	require.NoError(t, err)
+	require.True(t, index.Extent().StartsBefore(all.From))
 }

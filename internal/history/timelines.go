@@ -180,8 +180,9 @@ func (t *Timelines) ofGroup(ctx context.Context, group string, from replay.Posit
 	})
 	if x == nil && t.groupsRead.Add(1)%groupsPerStep == 0 {
 		// Somebody goes through all groups. NATS scans the whole journal for each, so it is cheaper to read them together.
-		if err := t.extendForAWhile(ctx, t.Live(), from); err != nil || t.Live().Extent().StartsBefore(from) {
-			return nil, err
+		// An error may be about another group's records. If it concerns this group too, its own index reports it.
+		if t.extendForAWhile(ctx, t.Live(), from) == nil && t.Live().Extent().StartsBefore(from) {
+			return nil, nil
 		}
 	}
 	if x == nil {
