@@ -80,7 +80,8 @@ func (t *Turnstile) Leave() {
 func (t *Turnstile) ComeBackIn(latest time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	wait := max(time.Until(t.bookedUntil), time.Duration(t.waiting)*t.pace/2) + t.pace
+	// The crowd's own arrival slows the queue. Callers that come too soon are told again, but nobody can call them earlier.
+	wait := max(time.Until(t.bookedUntil), time.Duration(t.waiting)*t.pace/2) + min(t.pace, firstPace)
 	if wait > latest {
 		return latest - rand.N(latest/2+1) //nolint:gosec // not a secret
 	}

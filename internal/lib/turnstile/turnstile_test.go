@@ -57,3 +57,26 @@ func TestACrowdIsServedAtFullPace(t *testing.T) {
 		require.Less(t, len(slices.DeleteFunc(waitedInVain, func(has bool) bool { return !has })), crowd/100, "nearly all are told at once")
 	})
 }
+
+// The crowd's arrival slows the room tenfold for the first seconds.
+func TestASlowBeginningDoesNotSetThePaceOfAll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gate, began := turnstile.New(100), time.Now()
+		var all sync.WaitGroup
+		for i := range 20_000 {
+			all.Go(func() {
+				<-time.After(time.Duration(i) * 200 * time.Microsecond)
+				for !gate.EnterSoon(t.Context(), 2*time.Second) {
+					<-time.After(gate.ComeBackIn(10 * time.Minute))
+				}
+				if time.Since(began) < 4*time.Second {
+					<-time.After(900 * time.Millisecond)
+				}
+				<-time.After(100 * time.Millisecond)
+				gate.Leave()
+			})
+		}
+		all.Wait()
+		require.Less(t, time.Since(began), 26*time.Second)
+	})
+}
