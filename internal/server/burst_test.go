@@ -41,6 +41,12 @@ func TestLockReportsInABurst(t *testing.T) {
 			require.NotZero(t, s.b.once().Epoch)
 			s.shows("b:1")
 		},
+		"the wait among a crowd counts toward its turn": func(t *testing.T, s *lockStory, _ func()) {
+			time.AfterFunc(4*time.Second, s.server.FallBehind())
+			began := time.Now()
+			require.Contains(t, s.b.wins(11).once().Reason, "not recorded yet")
+			require.InDelta(t, 4, time.Since(began).Seconds(), 0.1)
+		},
 		"a first report is put off too": func(t *testing.T, s *lockStory, endBurst func()) {
 			c := s.process("c", "1").wins(11)
 			s.addsNoRecords(func() { require.Contains(t, c.once().Reason, "not recorded yet") })
@@ -110,6 +116,7 @@ func TestAManagedHandoverPassesABurst(t *testing.T) {
 		a, b := h.campaigner("a", ""), h.campaigner("b", "")
 		a.askUntil(true)
 		h.server.BeginBurst()
+		defer h.server.FallBehind()()
 		takesNoTime(t, func() {
 			b.ask()
 			h.appendAll(`{"kind":"leave","group":"shop","candidate":"a","incarnation":"1","reason":"shutdown"}`)

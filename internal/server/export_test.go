@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/turnstile"
 	"github.com/leadership-journal/journald/internal/service"
 )
 
@@ -17,6 +18,16 @@ func (s *Server) SetTimeouts(write, streamWrite, appending, catchUp time.Duratio
 
 // SetRecheckInterval shortens the time between two checks of a stream's sender.
 func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval = d }
+
+// FallBehind makes lock reports wait for their round, as thousands do that arrive at once. It returns the end of that.
+func (s *Server) FallBehind() (end func()) {
+	unlock := make(chan struct{})
+	s.service.Pacer = turnstile.NewPacer(func() { <-unlock })
+	expired, cancel := context.WithCancel(context.Background())
+	for cancel(); s.service.Pacer.Pass(expired) == nil; {
+	}
+	return func() { close(unlock) }
+}
 
 // BeginBurst fills the turnstile, as a fleet does whose locks all change. It returns the end of that burst.
 func (s *Server) BeginBurst() (end func()) {

@@ -28,7 +28,7 @@ func (all reports) awaitTurn(ctx context.Context) bool {
 	if first.hasHealthNews() {
 		patience = 0
 	}
-	if first.Turnstile.EnterSoon(ctx, patience) {
+	if first.Turnstile.EnterSoon(ctx, max(patience-time.Since(first.ArrivedAt), 0)) {
 		return true
 	}
 	comeBackIn := max(first.Turnstile.ComeBackIn(first.heartbeatInterval()-patience), time.Millisecond)

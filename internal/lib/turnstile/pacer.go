@@ -1,0 +1,101 @@
+package turnstile
+
+import (
+	"container/list"
+	"context"
+	"net"
+	"runtime"
+	"sync"
+	"time"
+)
+
+const (
+	// callersPerRound divides the processors between the crowd and other work. With half as many, some of 10,000
+	// senders wait too long for an answer. With twice as many, 50,000 let the view become stale.
+	callersPerRound = 256
+
+	// A listener accepts at least acceptsPerRound connections in each longestRound, so that probes and operators get in.
+	acceptsPerRound = 16
+	longestRound    = 100 * time.Millisecond
+)
+
+// Pacer keeps a crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests in that
+// queue, each step of any other work takes seconds, even if the requests only run in order to be turned away.
+//
+// So callers pass in rounds, and a round ends once the goroutines that were runnable have run. The newest
+// callers go first: in the order of their arrival, each would pass only when its sender has given up.
+type Pacer struct {
+	awaitLocks func()
+
+	mu       sync.Mutex
+	passed   int           // in this round
+	waiting  list.List     // a chan struct{} for each caller
+	roundEnd chan struct{} // nil unless the round is full
+}
+
+// NewPacer takes a function that waits for the locks which the callers need.
+// Otherwise they would gather behind a lock that is held for long, and go on as a crowd.
+func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks} }
+
+// Pass waits only while the process is behind. It fails if ctx ends before the caller's round.
+func (p *Pacer) Pass(ctx context.Context) error {
+	p.mu.Lock()
+	if p.roundEnd == nil {
+		p.count()
+		p.mu.Unlock()
+		return nil
+	}
+	called := make(chan struct{})
+	place := p.waiting.PushBack(called)
+	p.mu.Unlock()
+	select {
+	case <-called:
+		return nil
+	case <-ctx.Done():
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.waiting.Remove(place)
+		return context.Cause(ctx)
+	}
+}
+
+func (p *Pacer) count() {
+	if p.passed++; p.passed == callersPerRound {
+		p.roundEnd = make(chan struct{})
+		go p.endRound()
+	}
+}
+
+func (p *Pacer) endRound() {
+	runtime.Gosched()
+	p.awaitLocks()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	close(p.roundEnd)
+	for p.passed, p.roundEnd = 0, nil; p.roundEnd == nil && p.waiting.Len() > 0; p.count() {
+		close(p.waiting.Remove(p.waiting.Back()).(chan struct{})) //nolint:forcetypeassert // see waiting
+	}
+}
+
+// Listener returns one that accepts slowly while the process is behind. Senders that have given up come back on
+// new connections, and only opening and closing those can take all processors. In the kernel they wait for free.
+func (p *Pacer) Listener(l net.Listener) net.Listener { return &listener{Listener: l, pacer: p} }
+
+type listener struct {
+	net.Listener
+	pacer    *Pacer
+	accepted int // by the server's one goroutine
+}
+
+func (l *listener) Accept() (net.Conn, error) {
+	l.pacer.mu.Lock()
+	roundEnd := l.pacer.roundEnd
+	l.pacer.mu.Unlock()
+	if l.accepted++; roundEnd != nil && l.accepted%acceptsPerRound == 0 {
+		select {
+		case <-roundEnd:
+		case <-time.After(longestRound):
+		}
+	}
+	return l.Listener.Accept()
+}
