@@ -5,6 +5,7 @@
 package fleet_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -50,7 +51,22 @@ func each(b *testing.B, count, atOnce int, step func(i int) error) {
 }
 
 func (f *fleet) all(report reporter, atOnce, round int, holds bool) {
-	each(f.b, f.components, atOnce, func(i int) error { report(f, i, round, holds); return nil })
+	each(f.b, f.components, atOnce, func(i int) error {
+		report(f, i, round, holds)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.recorded = append(f.recorded, time.Now())
+		return nil
+	})
+	require.NoError(f.b, context.Cause(f.ctx))
+}
+
+// longestPause returns the longest time in which no change was done, among those in recorded.
+func (f *fleet) longestPause() (longest time.Duration) {
+	for i, at := range f.recorded[1:] {
+		longest = max(longest, at.Sub(f.recorded[i]))
+	}
+	return longest
 }
 
 func timed(steps func()) time.Duration {
@@ -126,7 +142,7 @@ func BenchmarkOverload(b *testing.B) {
 			f, round := newFleet(b, components, nil), 1
 			f.all((*fleet).byLockReport, calmly, round, true)
 			for range 2 {
-				busy := exec.CommandContext(b.Context(), "sh", "-c", "while :; do :; done")
+				busy := exec.CommandContext(f.ctx, "sh", "-c", "while :; do :; done")
 				testenv.Leash(busy)
 				require.NoError(b, busy.Start())
 				b.Cleanup(func() { _ = busy.Wait() }) // it reports the kill
@@ -138,9 +154,11 @@ func BenchmarkOverload(b *testing.B) {
 			}
 			var took []time.Duration
 			baseline := []time.Duration{timed(func() { loseAndWin(calmly) })}
+			f.recorded = []time.Time{time.Now()}
 			for b.Loop() {
 				took = append(took, timed(func() { loseAndWin(components) }))
 			}
+			b.ReportMetric(f.longestPause().Seconds()*1000, "longest-pause-ms")
 			b.ReportMetric(medianMs(took), "ms")
 			b.ReportMetric(medianMs(took)/medianMs(baseline), "x-of-calm")
 			f.reportTrouble()
@@ -153,8 +171,8 @@ func (f *fleet) reportTrouble() {
 	f.b.ReportMetric(float64(f.failed.Load()), "failed")
 	f.b.ReportMetric(float64(f.timedOut.Load()), "timed-out")
 	f.b.ReportMetric(float64(f.putOff.Load()), "put-off")
-	f.b.ReportMetric(float64(f.takeovers()-1), "takeovers")
 	f.b.ReportMetric(float64(f.server.PeakResident()>>20), "peak-MiB")
+	require.Equal(f.b, 1, f.takeovers(), "journald has stepped down")
 }
 
 // BenchmarkJoins compares the processor time for 10,000 candidates of one component with that for 1,000.

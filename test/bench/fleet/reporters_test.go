@@ -8,11 +8,13 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"io"
+	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -24,19 +26,26 @@ import (
 	"github.com/leadership-journal/journald/test/testenv/journald"
 )
 
-// maxConnections keeps a large fleet within the usual limits of open files and ports. Further reporters wait for a connection.
-const maxConnections = 15_000
+// A fleet gives up, and fails its benchmark, after this time or if one change takes this many requests.
+const (
+	maxTime  = 25 * time.Minute
+	maxTries = 300
+)
 
 // fleet is a journald with one reporter for each component. The reporters speak only at a change, and follow the loop of the guide.
 type fleet struct {
 	b          *testing.B
+	ctx        context.Context //nolint:containedctx // the life of the fleet
+	giveUp     context.CancelCauseFunc
 	server     *journald.Process
 	components int
-	web        *http.Client
-	inFlight   chan struct{}
+	lines      lines
 	cursors    []string
 
 	serial, failed, timedOut, putOff atomic.Int64
+
+	mu       sync.Mutex
+	recorded []time.Time // when each change was done
 }
 
 // newFleet starts journald, with a target for each group unless to is nil.
@@ -55,11 +64,13 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 	file := filepath.Join(b.TempDir(), "journald.yaml")
 	require.NoError(b, os.WriteFile(file, []byte(text.String()), 0o600))
 	f := &fleet{
-		b: b, components: components, cursors: make([]string, components), inFlight: make(chan struct{}, maxConnections),
+		b: b, components: components, cursors: make([]string, components),
 		server: bin.Start(b, append(args, "--config", file, "--data", b.TempDir())...),
-		web:    &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: maxConnections, MaxConnsPerHost: maxConnections}},
 	}
-	b.Cleanup(f.web.CloseIdleConnections)
+	ctx, cancel := context.WithTimeout(b.Context(), maxTime)
+	b.Cleanup(cancel)
+	f.ctx, f.giveUp = context.WithCancelCause(ctx)
+	f.lines = newLines(b, f.server.URL(), max(components, calmly))
 	f.awaitRest()
 	return f
 }
@@ -67,47 +78,46 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 // awaitRest waits until journald uses hardly any processor time.
 func (f *fleet) awaitRest() {
 	little := 20*time.Millisecond + time.Duration(f.components)*3*time.Microsecond
-	for before := -time.Hour; f.server.CPU()-before > little; sleep.For(f.b.Context(), 500*time.Millisecond) {
+	for before := -time.Hour; f.server.CPU()-before > little; sleep.For(f.ctx, 500*time.Millisecond) {
+		require.NoError(f.b, context.Cause(f.ctx))
 		before = f.server.CPU()
 	}
 }
 
-// post repeats a request each second until it succeeds, and counts the failures. Those in which the reporter gives up count
-// apart, since its time includes the wait for a processor among thousands of reporters in one process.
-func (f *fleet) post(path, body string, timeout time.Duration) []byte {
-	for {
-		text, err := f.try(path, body, timeout)
-		if err == nil || !sleep.For(f.b.Context(), time.Second) {
-			return text
+// repeat calls try until it is done.
+func (f *fleet) repeat(try func() (pause time.Duration, isDone bool)) {
+	for range maxTries {
+		if f.ctx.Err() != nil {
+			return
 		}
-		if errors.Is(err, context.DeadlineExceeded) {
-			f.timedOut.Add(1)
-		} else if f.failed.Add(1) == 1 {
-			f.b.Log("the first failure:", err)
+		pause, isDone := try()
+		if isDone {
+			return
 		}
+		sleep.For(f.ctx, pause)
 	}
+	f.giveUp(fmt.Errorf("a change is not done after %d requests", maxTries))
 }
 
-func (f *fleet) try(path, body string, timeout time.Duration) ([]byte, error) {
-	f.inFlight <- struct{}{}
-	defer func() { <-f.inFlight }()
-	ctx, cancel := context.WithTimeout(f.b.Context(), timeout)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, f.server.URL()+path, strings.NewReader(body))
-	if err != nil {
-		return nil, err
+// try sends a request. After a failure, which it counts apart from the reporter's timeouts, it returns the guide's pause.
+func (f *fleet) try(path, body string, timeout time.Duration) (answer []byte, pause time.Duration) {
+	answer, err := f.lines.post(f.ctx, path, body, timeout)
+	if err == nil {
+		return answer, 0
 	}
-	request.Header.Set("Content-Type", "application/json")
-	response, err := f.web.Do(request)
-	if err != nil {
-		return nil, err
+	if problem, ok := errors.AsType[net.Error](err); ok && problem.Timeout() {
+		f.timedOut.Add(1)
+	} else if f.failed.Add(1) == 1 {
+		f.b.Log("the first failure:", err)
 	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode/100 != 2 {
-		err = &journald.Refusal{Status: response.StatusCode, Text: string(text)}
-	}
-	return text, err
+	return nil, time.Second - rand.N(time.Second/2)
+}
+
+func (f *fleet) post(path, body string, timeout time.Duration) {
+	f.repeat(func() (time.Duration, bool) {
+		_, pause := f.try(path, body, timeout)
+		return pause, pause == 0
+	})
 }
 
 func lockOf(round int) string {
@@ -122,23 +132,24 @@ func (f *fleet) byLockReport(i, round int, holds bool) {
 	if holds {
 		state = lockOf(round)
 	}
-	for {
-		var answer protocol.LockResult
-		text := f.post(fmt.Sprintf("/v1/groups/g%d/components/c%d/lock", i/perGroup, i%perGroup), fmt.Sprintf(
+	f.repeat(func() (time.Duration, bool) {
+		text, pause := f.try(fmt.Sprintf("/v1/groups/g%d/components/c%d/lock", i/perGroup, i%perGroup), fmt.Sprintf(
 			`{"candidate":"a%d","incarnation":"1","address":%q,"cursor":%q,"serial":%d,%s}`,
 			i%perGroup, address(round), f.cursors[i], f.serial.Add(1), state), 5*time.Second)
+		if pause > 0 {
+			return pause, false
+		}
+		var answer protocol.LockResult
 		if err := json.Unmarshal(text, &answer); err != nil {
-			f.b.Error(err)
-			return
+			f.giveUp(err)
 		}
-		isPutOff := strings.Contains(answer.Reason, "not recorded yet")
-		if f.cursors[i] = answer.Cursor; isPutOff {
+		f.cursors[i], pause = answer.Cursor, time.Duration(answer.AskAgainInMs)*time.Millisecond
+		if strings.Contains(answer.Reason, "not recorded yet") {
 			f.putOff.Add(1)
-		} else if answer.AskAgainInMs > time.Minute.Milliseconds() { // until its next heartbeat
-			return
+			return pause, false
 		}
-		sleep.For(f.b.Context(), time.Duration(answer.AskAgainInMs)*time.Millisecond)
-	}
+		return pause, pause > time.Minute // until its next heartbeat
+	})
 }
 
 func (f *fleet) byEvents(i, round int, holds bool) {
