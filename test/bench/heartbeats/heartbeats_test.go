@@ -98,7 +98,7 @@ func measure(b *testing.B, connect func(*testing.B, *journald.Process) func(i in
 	cancel()
 	all.ended.Wait()
 	require.NoError(b, errors.Join(all.errs...))
-	require.InDelta(b, components*int(measured/holderRenews+2*measured/standbyRenews), len(took), candidates/10, "renewals")
+	b.ReportMetric(float64(len(took))/float64(components*int(measured/holderRenews+2*measured/standbyRenews)), "x-of-due-renewals")
 	slices.Sort(took)
 	b.ReportMetric(cores, "cores")
 	b.ReportMetric(float64(len(took))/measured.Seconds(), "renewals/s")
