@@ -10,17 +10,21 @@ import (
 )
 
 const (
-	// callersPerRound divides the processors between the crowd and other work. With half as many, some of 10,000
-	// senders wait too long for an answer. With twice as many, 50,000 let the view become stale.
-	callersPerRound = 256
+	// callersPerRound leaves about half of the processors to other work.
+	callersPerRound = 128
 
-	// A listener accepts at least acceptsPerRound connections in each longestRound, so that probes and operators get in.
+	// A round that takes slowRound shows a crowd. One that is gone within its senders' timeout is best
+	// served at full speed, since sharing the processors would make it miss that. So pacing begins after that time.
+	slowRound     = 500 * time.Millisecond
+	senderTimeout = 5 * time.Second
+
+	// A listener accepts at least acceptsPerRound connections in each acceptsEvery.
 	acceptsPerRound = 16
-	longestRound    = 100 * time.Millisecond
+	acceptsEvery    = 100 * time.Millisecond
 )
 
-// Pacer keeps a crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests in that
-// queue, each step of any other work takes seconds, even if the requests only run in order to be turned away.
+// Pacer keeps a lasting crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests
+// in that queue, each step of any other work takes seconds, even if the requests only run in order to be turned away.
 //
 // So callers pass in rounds, and a round ends once the goroutines that were runnable have run. The newest
 // callers go first: in the order of their arrival, each would pass only when its sender has given up.
@@ -30,14 +34,16 @@ type Pacer struct {
 	mu       sync.Mutex
 	passed   int           // in this round
 	waiting  list.List     // a chan struct{} for each caller
-	roundEnd chan struct{} // nil unless the round is full
+	roundEnd chan struct{} // nil unless callers have to wait
+
+	crowdedSince, crowdedUntil time.Time
 }
 
 // NewPacer takes a function that waits for the locks which the callers need.
 // Otherwise they would gather behind a lock that is held for long, and go on as a crowd.
 func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks} }
 
-// Pass waits only while the process is behind. It fails if ctx ends before the caller's round.
+// Pass waits only in a lasting crowd. It fails if ctx ends before the caller's round.
 func (p *Pacer) Pass(ctx context.Context) error {
 	p.mu.Lock()
 	if p.roundEnd == nil {
@@ -60,24 +66,35 @@ func (p *Pacer) Pass(ctx context.Context) error {
 }
 
 func (p *Pacer) count() {
-	if p.passed++; p.passed == callersPerRound {
-		p.roundEnd = make(chan struct{})
-		go p.endRound()
+	if p.passed++; p.passed != callersPerRound {
+		return
 	}
+	if time.Since(p.crowdedUntil) < senderTimeout && p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout {
+		p.roundEnd = make(chan struct{})
+	}
+	go p.endRound(time.Now())
 }
 
-func (p *Pacer) endRound() {
+func (p *Pacer) endRound(filledAt time.Time) {
 	runtime.Gosched()
 	p.awaitLocks()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	close(p.roundEnd)
+	if time.Since(filledAt) >= slowRound || p.waiting.Len() >= callersPerRound {
+		if filledAt.Sub(p.crowdedUntil) >= senderTimeout {
+			p.crowdedSince = filledAt
+		}
+		p.crowdedUntil = time.Now()
+	}
+	if p.roundEnd != nil {
+		close(p.roundEnd)
+	}
 	for p.passed, p.roundEnd = 0, nil; p.roundEnd == nil && p.waiting.Len() > 0; p.count() {
 		close(p.waiting.Remove(p.waiting.Back()).(chan struct{})) //nolint:forcetypeassert // see waiting
 	}
 }
 
-// Listener returns one that accepts slowly while the process is behind. Senders that have given up come back on
+// Listener returns one that accepts slowly while callers wait. Senders that have given up come back on
 // new connections, and only opening and closing those can take all processors. In the kernel they wait for free.
 func (p *Pacer) Listener(l net.Listener) net.Listener { return &listener{Listener: l, pacer: p} }
 
@@ -94,7 +111,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	if l.accepted++; roundEnd != nil && l.accepted%acceptsPerRound == 0 {
 		select {
 		case <-roundEnd:
-		case <-time.After(longestRound):
+		case <-time.After(acceptsEvery):
 		}
 	}
 	return l.Listener.Accept()
