@@ -115,20 +115,18 @@ func (l *leaseTracker) trackGroup(g *view.Group) {
 		if candidate.Joined != 0 {
 			l.leaseOf(g, candidate.Name, candidate.Incarnation)
 		}
+		l.checkCandidateSoon(g, candidate.Name)
 	}
 	for _, c := range g.Components {
-		if t := c.Term; t != nil && (g.Policy.Election == policy.Managed || needsOwnLease(t)) {
-			l.reporterLease(g, t)
+		if t := c.Term; t != nil {
+			if g.Policy.Election == policy.Managed || needsOwnLease(t) {
+				l.reporterLease(g, t)
+			}
+			l.checkCandidateSoon(g, t.Candidate)
 		}
 		l.awaitSigns(g, c)
 	}
 	l.awaitSigns(g, nil)
-
-	for key := range l.leases {
-		if key.group == g.Name {
-			l.checkCandidateSoon(g, key.name)
-		}
-	}
 }
 
 // leaseOf returns the lease of an incarnation. If the tracker doesn't have it

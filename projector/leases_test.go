@@ -744,13 +744,12 @@ func TestHeartbeatsLeaveNoRecords(t *testing.T) {
 	require.Equal(t, 2, core.leases.deadlines.Len())
 }
 
-// BenchmarkHeartbeats measures one round of 10,000 candidates that each renew
-// their lease once.
-func BenchmarkHeartbeats(b *testing.B) {
-	const many = 10_000
-	c := NewCore(Options{Instance: "x", Settings: Settings{Defaults: policy.Default()}})
+// coreWithCandidates returns an active core, in whose groups the candidates k0, k1 and so on have joined at the time now.
+func coreWithCandidates(b *testing.B, many int, groupOf func(i int) string) (c *Core, now time.Time) {
+	b.Helper()
+	c = NewCore(Options{Instance: "x", Settings: Settings{Defaults: policy.Default()}})
 	c.HeartbeatWatchStarted()
-	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	record := func(sequence uint64, e journal.Event) {
 		raw, err := e.Encode()
 		require.NoError(b, err)
@@ -761,10 +760,34 @@ func BenchmarkHeartbeats(b *testing.B) {
 	record(1, journal.Event{ID: "t", Source: "projector/x", Group: "_", Data: &journal.Takeover{Instance: "x", Rules: view.Rules}})
 	c.Lead(1)
 	for i := range many {
-		record(uint64(i+2), journal.Event{ID: fmt.Sprint(i), Source: "candidate/k", Group: "g", Data: &journal.Join{
+		record(uint64(i+2), journal.Event{ID: fmt.Sprint(i), Source: "candidate/k", Group: groupOf(i), Data: &journal.Join{
 			Candidate: fmt.Sprint("k", i), Incarnation: "1", Components: []string{"rest"},
 		}})
 	}
+	return c, now
+}
+
+// BenchmarkWatchRestart compares a new watch of the heartbeats for 20,000 groups with one for 2,000. Nobody can read the view meanwhile.
+func BenchmarkWatchRestart(b *testing.B) {
+	ownGroup := func(i int) string { return fmt.Sprint("g", i) }
+	few, _ := coreWithCandidates(b, 2000, ownGroup)
+	many, _ := coreWithCandidates(b, 20_000, ownGroup)
+	took := map[*Core]time.Duration{}
+	for b.Loop() {
+		for _, c := range []*Core{few, many} {
+			began := time.Now()
+			c.HeartbeatWatchStarted()
+			took[c] += time.Since(began)
+		}
+	}
+	b.ReportMetric(took[many].Seconds()/took[few].Seconds(), "x-of-2000")
+}
+
+// BenchmarkHeartbeats measures one round of 10,000 candidates that each renew
+// their lease once.
+func BenchmarkHeartbeats(b *testing.B) {
+	const many = 10_000
+	c, now := coreWithCandidates(b, many, func(int) string { return "g" })
 	var revision uint64
 	at := time.Duration(0)
 	for b.Loop() {
