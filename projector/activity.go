@@ -21,7 +21,9 @@ const (
 	activityTimeout = 100 * time.Millisecond
 
 	// After a break the time is stored each second, so that short periods of activity add up.
+	// But the scan of a large view may take only a tenth of that time, or it would cause the next break.
 	storeOftenFor = 15 * time.Second
+	restPerScan   = 10
 
 	// minOutage is the longest time between two active instances that is only a handover.
 	minOutage = time.Second
@@ -30,21 +32,23 @@ const (
 // shareActivity keeps the time fresh. A standby loads it in advance, since the bucket may
 // have no leader at a failover.
 func (p *Projector) shareActivity(ctx context.Context) {
+	var scanTook time.Duration
 	for syncedAt := time.Now(); sleep.For(ctx, time.Second); {
 		p.mu.RLock()
 		isActive, sinceBreak := p.core.Active(), p.now().Sub(p.core.breaks.ResumedAt())
 		p.mu.RUnlock()
-		if time.Since(syncedAt) >= observer.SaveInterval || (isActive && sinceBreak < storeOftenFor) {
+		age := time.Since(syncedAt)
+		if age >= observer.SaveInterval || (isActive && sinceBreak < storeOftenFor && age >= restPerScan*scanTook) {
 			syncedAt = time.Now()
-			p.syncActivity(ctx, isActive, observer.SaveInterval)
+			scanTook = p.syncActivity(ctx, isActive, observer.SaveInterval)
 		}
 	}
 }
 
 // syncActivity stores or loads the time. After a failure an outage only seems longer.
-func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout time.Duration) {
+func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout time.Duration) (scanTook time.Duration) {
 	if p.cfg.Alive == nil || p.cfg.Positions == nil {
-		return
+		return 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -52,6 +56,7 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 	var err error
 	if isActive {
 		p.Read(func(*view.View) {
+			defer func(began time.Time) { scanTook = time.Since(began) }(time.Now())
 			p.collectSigns(&position)
 			position.Breaks = p.core.breaks
 			position.Unheard = slices.AppendSeq(p.core.leases.unheardProcesses(time.Since(p.startedAt)), maps.Values(p.core.leases.inherited))
@@ -62,7 +67,7 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 	}
 	if err != nil {
 		p.cfg.Logger.DebugContext(ctx, "failed to share the time of the last activity", "error", err)
-		return
+		return scanTook
 	}
 	p.withLock(func() {
 		if p.lastActive = position.At; !isActive {
@@ -74,6 +79,7 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 			p.core.leases.inherit(position.Unheard)
 		}
 	})
+	return scanTook
 }
 
 // outageStart returns [journal.Takeover.LastActive].
