@@ -113,10 +113,10 @@ func TestEventsInABurst(t *testing.T) {
 func TestAManagedHandoverPassesABurst(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		h := startWithShortLease(t)
+		defer h.server.FallBehind()()
 		a, b := h.campaigner("a", ""), h.campaigner("b", "")
 		a.askUntil(true)
 		h.server.BeginBurst()
-		defer h.server.FallBehind()()
 		takesNoTime(t, func() {
 			b.ask()
 			h.appendAll(`{"kind":"leave","group":"shop","candidate":"a","incarnation":"1","reason":"shutdown"}`)

@@ -19,12 +19,13 @@ func (s *Server) SetTimeouts(write, streamWrite, appending, catchUp time.Duratio
 // SetRecheckInterval shortens the time between two checks of a stream's sender.
 func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval = d }
 
-// FallBehind makes lock reports wait for their round, as thousands do that arrive at once. It returns the end of that.
+// FallBehind makes lock reports wait for their round, as in a crowd that has lasted for some seconds. It returns the end of that.
 func (s *Server) FallBehind() (end func()) {
 	unlock := make(chan struct{})
 	s.service.Pacer = turnstile.NewPacer(func() { <-unlock })
 	expired, cancel := context.WithCancel(context.Background())
 	for cancel(); s.service.Pacer.Pass(expired) == nil; {
+		<-time.After(10 * time.Millisecond)
 	}
 	return func() { close(unlock) }
 }

@@ -34,7 +34,7 @@ type Pacer struct {
 	mu       sync.Mutex
 	passed   int           // in this round
 	waiting  list.List     // a chan struct{} for each caller
-	roundEnd chan struct{} // nil unless callers have to wait
+	roundEnd chan struct{} // nil unless the round is full
 
 	crowdedSince, crowdedUntil time.Time
 }
@@ -46,7 +46,7 @@ func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks} 
 // Pass waits only in a lasting crowd. It fails if ctx ends before the caller's round.
 func (p *Pacer) Pass(ctx context.Context) error {
 	p.mu.Lock()
-	if p.roundEnd == nil {
+	if !p.mustWait() {
 		p.count()
 		p.mu.Unlock()
 		return nil
@@ -65,14 +65,23 @@ func (p *Pacer) Pass(ctx context.Context) error {
 	}
 }
 
+func (p *Pacer) mustWait() bool {
+	return p.roundEnd != nil && time.Since(p.crowdedSince) >= senderTimeout
+}
+
 func (p *Pacer) count() {
 	if p.passed++; p.passed != callersPerRound {
 		return
 	}
-	if time.Since(p.crowdedUntil) < senderTimeout && p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout {
-		p.roundEnd = make(chan struct{})
+	now, calmAfter := time.Now(), slowRound
+	if p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout { // then its senders come back in waves
+		calmAfter = senderTimeout
 	}
-	go p.endRound(time.Now())
+	if now.Sub(p.crowdedUntil) >= calmAfter {
+		p.crowdedSince, p.crowdedUntil = now, time.Time{}
+	}
+	p.roundEnd = make(chan struct{})
+	go p.endRound(now)
 }
 
 func (p *Pacer) endRound(filledAt time.Time) {
@@ -81,14 +90,9 @@ func (p *Pacer) endRound(filledAt time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if time.Since(filledAt) >= slowRound || p.waiting.Len() >= callersPerRound {
-		if filledAt.Sub(p.crowdedUntil) >= senderTimeout {
-			p.crowdedSince = filledAt
-		}
 		p.crowdedUntil = time.Now()
 	}
-	if p.roundEnd != nil {
-		close(p.roundEnd)
-	}
+	close(p.roundEnd)
 	for p.passed, p.roundEnd = 0, nil; p.roundEnd == nil && p.waiting.Len() > 0; p.count() {
 		close(p.waiting.Remove(p.waiting.Back()).(chan struct{})) //nolint:forcetypeassert // see waiting
 	}
@@ -106,9 +110,9 @@ type listener struct {
 
 func (l *listener) Accept() (net.Conn, error) {
 	l.pacer.mu.Lock()
-	roundEnd := l.pacer.roundEnd
+	mustWait, roundEnd := l.pacer.mustWait(), l.pacer.roundEnd
 	l.pacer.mu.Unlock()
-	if l.accepted++; roundEnd != nil && l.accepted%acceptsPerRound == 0 {
+	if l.accepted++; mustWait && l.accepted%acceptsPerRound == 0 {
 		select {
 		case <-roundEnd:
 		case <-time.After(acceptsEvery):

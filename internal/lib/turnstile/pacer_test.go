@@ -16,44 +16,82 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/turnstile"
 )
 
-const round = 256
+const round = 128
 
-func TestOtherWorkRunsBesideACrowd(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	const crowd, steps = 100 * round, 5
-	pacer, arrive := turnstile.NewPacer(func() {}), make(chan struct{})
-	var all sync.WaitGroup
-	var passed atomic.Int64
-	for range crowd {
-		all.Go(func() {
-			<-arrive
-			assert.NoError(t, pacer.Pass(t.Context()))
-			passed.Add(1)
-		})
-	}
-	close(arrive)
-	for range steps {
-		runtime.Gosched()
-	}
-	require.Less(t, passed.Load(), int64(crowd/2), "a few steps must not wait for the whole crowd")
-	all.Wait()
-}
-
-// behind returns a pacer whose first round is full. A round ends with each value that is sent to the channel.
-func behind(t *testing.T) (*turnstile.Pacer, chan struct{}) {
+// crowded returns a pacer whose first round has been full for some time. A round ends with each value that is sent to the channel.
+func crowded(t *testing.T, since time.Duration) (*turnstile.Pacer, chan struct{}) {
 	t.Helper()
 	unlock := make(chan struct{})
 	t.Cleanup(func() { close(unlock) })
 	pacer := turnstile.NewPacer(func() { <-unlock })
-	for range round {
-		require.NoError(t, pacer.Pass(t.Context()))
-	}
+	require.Equal(t, round, arrive(t, pacer, round))
+	<-time.After(since)
 	return pacer, unlock
+}
+
+// arrive returns how many of some callers pass without waiting.
+func arrive(t *testing.T, pacer *turnstile.Pacer, callers int) (passed int) {
+	t.Helper()
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	for range callers {
+		if pacer.Pass(gone) == nil {
+			passed++
+		}
+	}
+	return passed
+}
+
+func TestOnlyALastingCrowdIsPaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pacer, unlock := crowded(t, 4*time.Second)
+		nextRoundAfter := func(calm time.Duration) (passed int) {
+			unlock <- struct{}{}
+			synctest.Wait()
+			<-time.After(calm)
+			return arrive(t, pacer, 1000)
+		}
+		require.Equal(t, 1000, arrive(t, pacer, 1000))
+		require.Equal(t, 1000, nextRoundAfter(2*time.Second), "the wins after the losses are a new crowd")
+		<-time.After(3 * time.Second)
+		require.Equal(t, 1000, nextRoundAfter(0))
+		<-time.After(2 * time.Second)
+		require.Zero(t, arrive(t, pacer, 1000))
+		require.Equal(t, round, nextRoundAfter(4*time.Second), "a wave of the same crowd")
+		require.Equal(t, 1000, nextRoundAfter(time.Second))
+	})
+}
+
+func TestOtherWorkRunsBesideALastingCrowd(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		const crowd, steps = 100 * round, 5
+		unlock, begin := make(chan struct{}), make(chan struct{})
+		pacer := turnstile.NewPacer(func() { <-unlock })
+		arrive(t, pacer, round)
+		var all sync.WaitGroup
+		var passed atomic.Int64
+		for range crowd {
+			all.Go(func() {
+				<-begin
+				assert.NoError(t, pacer.Pass(t.Context()))
+				passed.Add(1)
+			})
+		}
+		<-time.After(5 * time.Second)
+		close(unlock)
+		close(begin)
+		for range steps {
+			runtime.Gosched()
+		}
+		require.Less(t, passed.Load(), int64(crowd/2), "a few steps must not wait for the whole crowd")
+		all.Wait()
+	})
 }
 
 func TestTheNewestCallersPassFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		pacer, unlock := behind(t)
+		pacer, unlock := crowded(t, 5*time.Second)
 		passed := make(chan int, round+1)
 		for i := range cap(passed) {
 			go func() { assert.NoError(t, pacer.Pass(t.Context())); passed <- i }()
@@ -77,9 +115,9 @@ type endlessListener struct{ net.Listener }
 
 func (endlessListener) Accept() (net.Conn, error) { return &net.TCPConn{}, nil }
 
-func TestConnectionsAreAcceptedSlowlyOnlyWhileBehind(t *testing.T) {
+func TestConnectionsAreAcceptedSlowlyOnlyWhileCallersWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		pacer, unlock := behind(t)
+		pacer, unlock := crowded(t, 5*time.Second)
 		listener := pacer.Listener(endlessListener{})
 		accept := func(count int) time.Duration {
 			began := time.Now()
