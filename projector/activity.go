@@ -21,7 +21,7 @@ const (
 	activityTimeout = 100 * time.Millisecond
 
 	// After a break the time is stored each second, so that short periods of activity add up.
-	// But the scan of a large view may take only a tenth of that time, or it would cause the next break.
+	// But the scan of a large view may take only a tenth of that time, since the break may be due to overload.
 	storeOftenFor = 15 * time.Second
 	restPerScan   = 10
 
@@ -55,12 +55,16 @@ func (p *Projector) syncActivity(ctx context.Context, isActive bool, timeout tim
 	store, position := observer.NewRecorder(activityPosition, nil, p.cfg.Positions), observer.Position{At: time.Now().UTC()}
 	var err error
 	if isActive {
+		isWhole := false
 		p.Read(func(*view.View) {
 			defer func(began time.Time) { scanTook = time.Since(began) }(time.Now())
-			p.collectSigns(&position)
+			isWhole = p.collectSigns(&position)
 			position.Breaks = p.core.breaks
 			position.Unheard = slices.AppendSeq(p.core.leases.unheardProcesses(time.Since(p.startedAt)), maps.Values(p.core.leases.inherited))
 		})
+		if !isWhole {
+			return scanTook
+		}
 		err = store.SavePosition(ctx, position)
 	} else {
 		position, err = store.Position(ctx)

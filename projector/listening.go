@@ -82,10 +82,12 @@ func (l *leaseTracker) unheardProcesses(at time.Duration) []observer.Unheard {
 	}
 	var leaders, others []observer.Unheard
 	for key, leases := range l.leases {
-		g := l.view.Group(key.group)
 		for _, lease := range leases {
-			unheardFor := at - max(lease.unheard.from, lease.unrenewed.from)
-			if g == nil || !lease.unheard.wasRestarted || unheardFor <= 0 || unheardFor > 2*time.Duration(g.Policy.Health.StaleAfter) {
+			if !lease.unheard.wasRestarted {
+				continue
+			}
+			g, unheardFor := l.view.Group(key.group), at-max(lease.unheard.from, lease.unrenewed.from)
+			if g == nil || unheardFor <= 0 || unheardFor > 2*time.Duration(g.Policy.Health.StaleAfter) {
 				continue
 			}
 			u := observer.Unheard{

@@ -98,12 +98,22 @@ func (p *Projector) lastSign(g *view.Group, c *view.Component) time.Time {
 	return sign
 }
 
-// collectSigns completes the position of the active instance. The caller must hold p.mu.
-func (p *Projector) collectSigns(position *observer.Position) {
-	allHeard, overdue := position.At, p.core.lapses.signsOfSuperseded()
+// signsAtOnce takes a few milliseconds, for which records and elections have to wait.
+const signsAtOnce = 500
+
+// collectSigns completes the position of the active instance. The caller must hold p.mu for reading, and
+// collectSigns lets go of it in between. It returns false if the instance has stepped down or taken over meanwhile.
+func (p *Projector) collectSigns(position *observer.Position) bool {
+	wasActive, takeover, seen := p.core.Active(), p.core.takeoverSequence, 0
+	allHeard := position.At
+	var overdue []observer.LastSign
 	for _, g := range p.core.view.Groups() {
 		due := position.At.Add(-time.Duration(g.Policy.Lease.RenewEvery) - maxLateness)
 		for _, c := range g.Components {
+			if seen++; seen%signsAtOnce == 0 {
+				p.mu.RUnlock()
+				p.mu.RLock() // after a writer that waits
+			}
 			switch t, at := c.Term, p.lastSign(g, c); {
 			case at.IsZero():
 			case at.Before(due):
@@ -115,11 +125,13 @@ func (p *Projector) collectSigns(position *observer.Position) {
 			}
 		}
 	}
+	overdue = append(overdue, p.core.lapses.signsOfSuperseded()...)
 	slices.SortFunc(overdue, func(a, b observer.LastSign) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Granted, b.Granted)) })
 	if len(overdue) > maxOverdue && overdue[maxOverdue].At.Before(allHeard) {
 		allHeard = overdue[maxOverdue].At
 	}
 	position.AllHeard, position.Overdue = allHeard.UTC(), overdue[:min(len(overdue), maxOverdue)]
+	return p.core.Active() == wasActive && p.core.takeoverSequence == takeover
 }
 
 // signsOfSuperseded returns the signs of former leaders whose death this instance has yet to record.
