@@ -109,14 +109,23 @@ type listener struct {
 }
 
 func (l *listener) Accept() (net.Conn, error) {
-	l.pacer.mu.Lock()
-	mustWait, roundEnd := l.pacer.mustWait(), l.pacer.roundEnd
-	l.pacer.mu.Unlock()
-	if l.accepted++; mustWait && l.accepted%acceptsPerRound == 0 {
-		select {
-		case <-roundEnd:
-		case <-time.After(acceptsEvery):
-		}
+	if l.accepted++; l.accepted%acceptsPerRound == 0 {
+		l.pacer.delayAccept()
 	}
 	return l.Listener.Accept()
+}
+
+func (p *Pacer) delayAccept() {
+	p.mu.Lock()
+	if !p.mustWait() {
+		p.mu.Unlock()
+		return
+	}
+	roundEnd := p.roundEnd
+	p.crowdedUntil = time.Now() // the crowd is in the kernel
+	p.mu.Unlock()
+	select {
+	case <-roundEnd:
+	case <-time.After(acceptsEvery):
+	}
 }
