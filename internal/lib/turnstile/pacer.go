@@ -3,7 +3,6 @@ package turnstile
 import (
 	"container/list"
 	"context"
-	"net"
 	"runtime"
 	"sync"
 	"time"
@@ -17,10 +16,6 @@ const (
 	// served at full speed, since sharing the processors would make it miss that. So pacing begins after that time.
 	slowRound     = 500 * time.Millisecond
 	senderTimeout = 5 * time.Second
-
-	// A listener accepts at least acceptsPerRound connections in each acceptsEvery.
-	acceptsPerRound = 16
-	acceptsEvery    = 100 * time.Millisecond
 )
 
 // Pacer keeps a lasting crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests
@@ -73,11 +68,8 @@ func (p *Pacer) count() {
 	if p.passed++; p.passed != callersPerRound {
 		return
 	}
-	now, calmAfter := time.Now(), slowRound
-	if p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout { // then its senders come back in waves
-		calmAfter = senderTimeout
-	}
-	if now.Sub(p.crowdedUntil) >= calmAfter {
+	now := time.Now()
+	if !p.isPacing() && now.Sub(p.crowdedUntil) >= slowRound {
 		p.crowdedSince, p.crowdedUntil = now, time.Time{}
 	}
 	p.roundEnd = make(chan struct{})
@@ -98,34 +90,7 @@ func (p *Pacer) endRound(filledAt time.Time) {
 	}
 }
 
-// Listener returns one that accepts slowly while callers wait. Senders that have given up come back on
-// new connections, and only opening and closing those can take all processors. In the kernel they wait for free.
-func (p *Pacer) Listener(l net.Listener) net.Listener { return &listener{Listener: l, pacer: p} }
-
-type listener struct {
-	net.Listener
-	pacer    *Pacer
-	accepted int // by the server's one goroutine
-}
-
-func (l *listener) Accept() (net.Conn, error) {
-	if l.accepted++; l.accepted%acceptsPerRound == 0 {
-		l.pacer.delayAccept()
-	}
-	return l.Listener.Accept()
-}
-
-func (p *Pacer) delayAccept() {
-	p.mu.Lock()
-	if !p.mustWait() {
-		p.mu.Unlock()
-		return
-	}
-	roundEnd := p.roundEnd
-	p.crowdedUntil = time.Now() // the crowd is in the kernel
-	p.mu.Unlock()
-	select {
-	case <-roundEnd:
-	case <-time.After(acceptsEvery):
-	}
+// isPacing reports whether a crowd has lasted, and may still be there. Its senders come back in waves.
+func (p *Pacer) isPacing() bool {
+	return p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout && time.Since(p.crowdedUntil) < senderTimeout
 }

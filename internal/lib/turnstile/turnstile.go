@@ -80,8 +80,10 @@ func (t *Turnstile) Leave() {
 func (t *Turnstile) ComeBackIn(latest time.Duration) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// The crowd's own arrival slows the queue. Callers that come too soon are told again, but nobody can call them earlier.
-	wait := max(time.Until(t.bookedUntil), time.Duration(t.waiting)*t.pace/2) + min(t.pace, firstPace)
+	// The crowd's own arrival slows the queue, and nobody can call a caller earlier. So a slow pace is booked faster, but
+	// not so fast that turning the callers away again would keep the queue slow.
+	step := max(min(t.pace, firstPace), t.pace/4)
+	wait := max(time.Until(t.bookedUntil), time.Duration(t.waiting)*t.pace/2) + step
 	if wait > latest {
 		return latest - rand.N(latest/2+1) //nolint:gosec // not a secret
 	}
