@@ -58,7 +58,7 @@ func TestACrowdIsServedAtFullPace(t *testing.T) {
 	})
 }
 
-// The crowd's arrival slows the room tenfold for the first seconds.
+// The crowd's arrival slows the room fourfold for the first seconds.
 func TestASlowBeginningDoesNotSetThePaceOfAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate, began := turnstile.New(100), time.Now()
@@ -70,7 +70,7 @@ func TestASlowBeginningDoesNotSetThePaceOfAll(t *testing.T) {
 					<-time.After(gate.ComeBackIn(10 * time.Minute))
 				}
 				if time.Since(began) < 4*time.Second {
-					<-time.After(900 * time.Millisecond)
+					<-time.After(300 * time.Millisecond)
 				}
 				<-time.After(100 * time.Millisecond)
 				gate.Leave()

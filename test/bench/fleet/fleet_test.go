@@ -51,22 +51,22 @@ func each(b *testing.B, count, atOnce int, step func(i int) error) {
 }
 
 func (f *fleet) all(report reporter, atOnce, round int, holds bool) {
-	each(f.b, f.components, atOnce, func(i int) error {
-		report(f, i, round, holds)
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.recorded = append(f.recorded, time.Now())
-		return nil
-	})
+	each(f.b, f.components, atOnce, func(i int) error { report(f, i, round, holds); return nil })
 	require.NoError(f.b, context.Cause(f.ctx))
 }
 
-// longestPause returns the longest time in which no change was done, among those in recorded.
-func (f *fleet) longestPause() (longest time.Duration) {
-	for i, at := range f.recorded[1:] {
-		longest = max(longest, at.Sub(f.recorded[i]))
+// watch lets the reporters work for a limited time. It returns their changes a second, and the longest time without one.
+func (f *fleet) watch(limit time.Duration, changes func()) (rate float64, longestPause time.Duration) {
+	ctx, cancel := context.WithTimeout(f.ctx, limit)
+	defer cancel()
+	began := time.Now()
+	f.reporting, f.recorded = ctx, nil
+	changes()
+	last := began
+	for _, at := range append(f.recorded, time.Now()) {
+		longestPause, last = max(longestPause, at.Sub(last)), at
 	}
-	return longest
+	return float64(len(f.recorded)) / last.Sub(began).Seconds(), longestPause
 }
 
 func timed(steps func()) time.Duration {
@@ -134,8 +134,8 @@ func recovery(b *testing.B, report reporter, ours, direct *place, args ...string
 	f.reportTrouble()
 }
 
-// BenchmarkOverload lets all locks be lost and won at once, without targets, beside two busy processes.
-// The baseline is the same number of changes from reporters that take turns.
+// BenchmarkOverload lets all locks be lost and won at once, without targets, beside two busy processes, and
+// watches for at most three minutes. The baseline is the time of a change if the reporters take turns.
 func BenchmarkOverload(b *testing.B) {
 	for _, components := range []int{10_000, 50_000} {
 		b.Run(strconv.Itoa(components), func(b *testing.B) {
@@ -152,15 +152,17 @@ func BenchmarkOverload(b *testing.B) {
 				round++
 				f.all((*fleet).byLockReport, atOnce, round, true)
 			}
-			var took []time.Duration
-			baseline := []time.Duration{timed(func() { loseAndWin(calmly) })}
-			f.recorded = []time.Time{time.Now()}
-			for b.Loop() {
-				took = append(took, timed(func() { loseAndWin(components) }))
-			}
-			b.ReportMetric(f.longestPause().Seconds()*1000, "longest-pause-ms")
-			b.ReportMetric(medianMs(took), "ms")
-			b.ReportMetric(medianMs(took)/medianMs(baseline), "x-of-calm")
+			calm, _ := f.watch(maxTime, func() { loseAndWin(calmly) })
+			rate, longestPause := f.watch(3*time.Minute, func() {
+				for b.Loop() {
+					loseAndWin(components)
+				}
+			})
+			require.Positive(b, rate)
+			b.ReportMetric(rate, "changes/s")
+			b.ReportMetric(calm/rate, "x-of-calm")
+			b.ReportMetric(longestPause.Seconds(), "longest-pause-s")
+			f.awaitRest()
 			f.reportTrouble()
 		})
 	}

@@ -36,6 +36,7 @@ const (
 type fleet struct {
 	b          *testing.B
 	ctx        context.Context //nolint:containedctx // the life of the fleet
+	reporting  context.Context //nolint:containedctx // may end before
 	giveUp     context.CancelCauseFunc
 	server     *journald.Process
 	components int
@@ -70,6 +71,7 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 	ctx, cancel := context.WithTimeout(b.Context(), maxTime)
 	b.Cleanup(cancel)
 	f.ctx, f.giveUp = context.WithCancelCause(ctx)
+	f.reporting = f.ctx
 	f.lines = newLines(b, f.server.URL(), max(components, calmly))
 	f.awaitRest()
 	return f
@@ -87,14 +89,17 @@ func (f *fleet) awaitRest() {
 // repeat calls try until it is done.
 func (f *fleet) repeat(try func() (pause time.Duration, isDone bool)) {
 	for range maxTries {
-		if f.ctx.Err() != nil {
+		if f.reporting.Err() != nil {
 			return
 		}
 		pause, isDone := try()
 		if isDone {
+			f.mu.Lock()
+			f.recorded = append(f.recorded, time.Now())
+			f.mu.Unlock()
 			return
 		}
-		sleep.For(f.ctx, pause)
+		sleep.For(f.reporting, pause)
 	}
 	f.giveUp(fmt.Errorf("a change is not done after %d requests", maxTries))
 }
