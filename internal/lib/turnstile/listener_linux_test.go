@@ -13,7 +13,7 @@ import (
 func TestTheBacklogIsShortOnlyInALastingCrowd(t *testing.T) {
 	socket, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	require.NoError(t, err)
-	defer socket.Close()
+	t.Cleanup(func() { require.NoError(t, socket.Close()) })
 	for range 3 {
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", socket.Addr().String())
 		require.NoError(t, err)

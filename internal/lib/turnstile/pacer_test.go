@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/leadership-journal/journald/internal/lib/turnstile"
@@ -40,6 +39,13 @@ func arrive(t *testing.T, pacer *turnstile.Pacer, callers int) (passed int) {
 		}
 	}
 	return passed
+}
+
+func pass(t *testing.T, pacer *turnstile.Pacer) {
+	t.Helper()
+	if err := pacer.Pass(t.Context()); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestOnlyALastingCrowdIsPaced(t *testing.T) {
@@ -74,7 +80,7 @@ func TestOtherWorkRunsBesideALastingCrowd(t *testing.T) {
 		for range crowd {
 			all.Go(func() {
 				<-begin
-				assert.NoError(t, pacer.Pass(t.Context()))
+				pass(t, pacer)
 				passed.Add(1)
 			})
 		}
@@ -94,7 +100,7 @@ func TestTheNewestCallersPassFirst(t *testing.T) {
 		pacer, unlock := crowded(t, 5*time.Second)
 		passed := make(chan int, round+1)
 		for i := range cap(passed) {
-			go func() { assert.NoError(t, pacer.Pass(t.Context())); passed <- i }()
+			go func() { pass(t, pacer); passed <- i }()
 			synctest.Wait()
 		}
 		gone, cancel := context.WithTimeout(t.Context(), time.Second)
