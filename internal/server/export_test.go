@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"testing/synctest"
 	"time"
 
 	"github.com/leadership-journal/journald/internal/lib/turnstile"
@@ -22,7 +23,8 @@ func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval =
 // FallBehind makes lock reports wait for their round, as in a crowd that has lasted for some seconds. It returns the end of that.
 func (s *Server) FallBehind() (end func()) {
 	unlock := make(chan struct{})
-	s.service.Pacer = turnstile.NewPacer(func() { <-unlock })
+	synctest.Wait() // for the listener, which uses the pacer
+	*s.service.Pacer = *turnstile.NewPacer(func() { <-unlock })
 	expired, cancel := context.WithCancel(context.Background())
 	for cancel(); s.service.Pacer.Pass(expired) == nil; {
 		<-time.After(10 * time.Millisecond)
