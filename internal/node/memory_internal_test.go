@@ -20,7 +20,7 @@ func TestMemoryIsGivenBackAfterABurst(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return m.HeapSys - m.HeapReleased
 	}
-	burst := make([]byte, 2*smallHeap)
+	burst := make([]byte, 4*smallHeap)
 	runtime.GC()
 	peak := held()
 	runtime.KeepAlive(burst)
@@ -29,7 +29,14 @@ func TestMemoryIsGivenBackAfterABurst(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- n.limitMemory(ctx) }()
-	wait.For{AtMost: time.Minute, Every: time.Second}.Until(t, "the heap has shrunk", func() bool { return held() < peak-smallHeap })
+	began, requests := time.Now(), 10 // which go on for a while, but cause no collection
+	wait.For{AtMost: 2 * time.Minute, Every: time.Second}.Until(t, "the heap has shrunk", func() bool {
+		if requests--; requests >= 0 {
+			runtime.KeepAlive(make([]byte, smallHeap/7))
+		}
+		return held() < peak-smallHeap
+	})
+	require.Greater(t, time.Since(began), 2*quietAfter, "not under load")
 	cancel()
 	require.NoError(t, <-ended)
 }
