@@ -134,13 +134,14 @@ func recovery(b *testing.B, report reporter, ours, direct *place, args ...string
 	f.reportTrouble()
 }
 
-// BenchmarkOverload lets all locks be lost and won at once, without targets, beside two busy processes, and
-// watches for at most three minutes. The baseline is the time of a change if the reporters take turns.
+// BenchmarkOverload lets all locks be lost and won at once, without targets, beside two busy processes and ten
+// managed leaders, and watches for at most three minutes. The baseline is the time of a change if the reporters take turns.
 func BenchmarkOverload(b *testing.B) {
 	for _, components := range []int{10_000, 50_000} {
 		b.Run(strconv.Itoa(components), func(b *testing.B) {
 			f, round := newFleet(b, components, nil), 1
 			f.all((*fleet).byLockReport, calmly, round, true)
+			lost := f.lead(10)
 			for range 2 {
 				busy := exec.CommandContext(f.ctx, "sh", "-c", "while :; do :; done")
 				testenv.Leash(busy)
@@ -164,6 +165,7 @@ func BenchmarkOverload(b *testing.B) {
 			b.ReportMetric(longestPause.Seconds(), "longest-pause-s")
 			f.awaitRest()
 			f.reportTrouble()
+			require.Zero(b, lost(), "healthy leaders have lost their terms")
 		})
 	}
 }

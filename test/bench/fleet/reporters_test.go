@@ -54,7 +54,7 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 	b.Helper()
 	var text strings.Builder
 	text.WriteString("profiling: true\ndefaults: {policy: {flapping: 1000, leaderlessAfter: 30m, " +
-		"lease: {duration: 30m, renewEvery: 10m}, health: {staleAfter: 1h}}}\ngroups:\n")
+		"lease: {duration: 30m, renewEvery: 10m}, health: {staleAfter: 1h}}}\ngroups:\n" + managedGroup())
 	for g := range components / perGroup {
 		target := ""
 		if to != nil {
