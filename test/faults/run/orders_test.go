@@ -39,7 +39,7 @@ func TestDrain(t *testing.T) {
 	require.NotContains(t, u.run(0, "get events"), "exclude")
 
 	out = u.run(0, "drain a --reason r --group bank --for 2h --timeout 1m")
-	require.Contains(t, out, "granted to b\n")
+	require.Contains(t, out, "granted to b ")
 	require.NotContains(t, out, "shop")
 	require.Contains(t, u.run(1, "drain a --reason r --timeout 1m"), "transfer shop/job applied b", "it goes on after alone/job")
 
