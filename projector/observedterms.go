@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/validname"
 	"github.com/leadership-journal/journald/internal/observer"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/view"
 )
 
@@ -100,7 +101,7 @@ func (t *observedTerms) record(ctx context.Context, o Observation) error {
 	}
 	if o.Holder == Reelection {
 		// journald itself took the lock, to force a new election.
-		election.Reason = observer.ReasonTaken
+		election.Reason = words.Taken
 	}
 	election.IsUnpublished = o.Holder != ""
 	if o.LatchNode != "" && len(o.Participants) > 0 {

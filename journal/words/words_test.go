@@ -38,6 +38,9 @@ func TestEndings(t *testing.T) {
 		{Reason: "released", Found: Rollout, FoundReason: "R"}:               {"rollout", Handover, "stepped down: R", ""},
 		{Reason: "expired", Yield: journal.YieldTransfer, YieldReason: "T"}:  {"expired", Failover, "stopped renewing: it had been told to step down because T", ""},
 		{Reason: "yielded", Yield: journal.YieldUnhealthy, YieldReason: "U"}: {"unhealthy", Failover, "stepped down: U", ""},
+		{Reason: Taken, Yield: journal.YieldTransfer, YieldReason: "T"}: {
+			"transfer", Handover, "lost its lock to journald: it had been told to step down because T", "",
+		},
 	} {
 		require.Equal(t, want, ending.Cause())
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/leadership-journal/journald/internal/wire/kubewire"
 	"github.com/leadership-journal/journald/internal/wire/lockrecord"
 	"github.com/leadership-journal/journald/journal"
+	"github.com/leadership-journal/journald/journal/words"
 	"github.com/leadership-journal/journald/policy"
 )
 
@@ -416,7 +417,7 @@ func (t *lockTracker) reportLeaderChanges(l *lock, c holderChange) {
 			// Either journald took the lock to force an election, or Flink's
 			// holder has not published this component.
 			if l.record.Holder == lockrecord.Taken {
-				e.Reason = observer.ReasonTaken
+				e.Reason = words.Taken
 			} else {
 				e.Reason = "no address is published"
 			}

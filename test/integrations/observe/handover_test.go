@@ -63,7 +63,7 @@ groups:
 	stopped := time.Now()
 	awaitLeader()
 	t.Logf("FIGURE %s: no leader for %s", t.Name(), time.Since(stopped).Round(time.Second))
-	require.Contains(t, run(t, server, "history", "druid/overlord"), "journald took its lock")
+	require.Contains(t, run(t, server, "history", "druid/overlord"), "lost its lock to journald")
 	require.NoError(t, input.Close())
 	require.NoError(t, java.Wait())
 }
