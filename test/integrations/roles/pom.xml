@@ -16,7 +16,7 @@
         <dependency>
           <groupId>org.apache.spark</groupId>
           <artifactId>spark-core_2.13</artifactId>
-          <version>4.0.0</version>
+          <version>4.2.0</version>
         </dependency>
       </dependencies>
     </profile>
