@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -67,6 +68,10 @@ func New(tb testing.TB, program *journald.Program, group, component string) *Lif
 	tb.Cleanup(webhook.Close)
 	l.Journal = secured.Start(tb, program, secured.Setup{
 		Members: 1, Group: group, Candidates: replicaPrefix + "*", Config: fmt.Sprintf(configuration, webhook.URL, group),
+	})
+	l.await("the journal has begun", func() bool { // a report on an earlier time fails
+		records, err := l.Try("export")
+		return err == nil && strings.Contains(records, "leadership.takeover")
 	})
 	return l
 }
