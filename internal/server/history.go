@@ -105,10 +105,10 @@ func (s *Server) addIndexed(ctx context.Context, page *api.History, terms []hist
 	if err != nil && (index == nil || !errors.Is(err, api.ErrLost)) {
 		return err
 	}
-	index.FillTerms(page.Group, page.Component, cmp.Or(page.AsOf, time.Now()), byGrant)
-	if extent := index.Extent(); !extent.StartsBefore(from) {
+	if extent := index.Extent(); !extent.StartsBefore(from) { // first, since the index may be growing
 		page.IndexedFrom = extent.Start
 	}
+	index.FillTerms(page.Group, page.Component, cmp.Or(page.AsOf, time.Now()), byGrant)
 	return nil
 }
 
