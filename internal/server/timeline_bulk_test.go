@@ -4,6 +4,7 @@ package server_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,15 +16,19 @@ import (
 func TestDowntimeOfTermsBeforeTheSnapshot(t *testing.T) {
 	const last, path = 3000, "/v1/groups/past/components/web/history?limit=1000"
 	h := start(t, options{initialView: func(h *harness) *view.View { return h.journalOf(last, 700, 1101, 2000, last) }})
+	oldestLoss := func(page api.History) api.Term { // after a term that was superseded, the downtime is never known
+		lost := slices.DeleteFunc(page.Terms, func(term api.Term) bool { return term.Reason != "lost" })
+		return lost[len(lost)-1]
+	}
 	var quick, page api.History
 	h.get(path, &quick)
 	require.EqualValues(t, last, quick.IndexedFrom)
-	require.Nil(t, quick.Terms[len(quick.Terms)-1].Downtime)
+	require.Nil(t, oldestLoss(quick).Downtime)
 	for page.Terms == nil || page.IndexedFrom != 0 {
 		page = api.History{}
 		h.get(path+"&index=true", &page)
 	}
-	require.NotNil(t, page.Terms[len(page.Terms)-1].Downtime)
+	require.NotNil(t, oldestLoss(page).Downtime)
 }
 
 // After a start from a snapshot the timeline equals the history, also beyond

@@ -23,6 +23,8 @@ func TestScenarioRoundTrip(t *testing.T) {
 	// instance. The copies of these scenarios expect less.
 	unrecorded := []string{
 		"a-candidate-that-lives-again-is-elected",
+		"a-crash-loop-resumes-after-an-outage",
+		"a-crash-loop-spans-an-outage",
 		"a-newcomer-ends-a-common-silence",
 		"a-quick-restart-hides-no-death",
 		"a-restart-is-no-all-clear",
