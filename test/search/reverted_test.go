@@ -28,7 +28,7 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"an open page lets an unhealthy replica contend", "view/steering.go",
-			"mayWaitForAnother(c *Component) bool {", "mayWaitForAnother(c *Component) bool { return !isAlertActive(c.Alerts, alertNoLeader);",
+			"mayWaitForAnother(c *Component) bool {", "mayWaitForAnother(c *Component) bool { return !isAlertActive(c.Alerts, AlertNoLeader);",
 			"report/outage", "the unhealthy a has not yielded",
 		},
 		{
@@ -54,7 +54,7 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"a new journal elects at once", "view/elections.go",
-			" || d.awaitsPredecessor()", "", "managed/leases", "at once",
+			"case d.awaitsPredecessor(), ", "case ", "managed/leases", "at once",
 		},
 		{
 			"only the first takeover raises the epochs", "view/epochs.go",
@@ -70,7 +70,7 @@ func TestSearchCanFail(t *testing.T) {
 		},
 		{
 			"a target that lags vouches for the leader of a backup", "internal/lib/feature/feature.go",
-			"BackupLeaders Feature = 12", "BackupLeaders Feature = 99", "report/laggard", "a former leader is back",
+			"= 12 // rule BackupLeader\n", "= 99\n", "report/laggard", "a former leader is back",
 		},
 		{
 			"each term begins the count of a second holder anew", "internal/service/campaign/report_decide.go",
