@@ -22,7 +22,9 @@ const (
 	retainedBytesPerRecord = 600     // bytes
 
 	maxExtraGoroutines = 200
-	releaseTimeout     = 2*time.Minute + slack // after the last record
+
+	// After the last id has expired, it takes a collection to see that. An idle runtime has one in two minutes.
+	releaseTimeout = 4*time.Minute + slack
 )
 
 // sample is one measurement of journald's memory.

@@ -30,7 +30,7 @@ func (s *site) failOver(episode string, a accuracy, begin, end func(*host)) {
 	s.t.Helper()
 	former := s.settle()
 	downtime := s.awaitSuccessor(former, func() { begin(former) })
-	least, most := (downtime + a.from - queryTime).Seconds(), (downtime + a.to + queryTime).Seconds()
+	least, most := (downtime + a.from - queryTime - s.slowerQuery).Seconds(), (downtime + a.to + queryTime).Seconds()
 	var why struct {
 		Downtime float64 `json:"downtimeSeconds"`
 	}

@@ -34,6 +34,7 @@ type system struct {
 	serves        func(*host) bool // a client can do its work there; called for several hosts at once
 	isReady       func(*host) bool // as a standby or leader; may be nil
 	hasSplitBrain bool             // a leader that is cut off goes on
+	slowerQuery   time.Duration    // by which its query may exceed queryTime
 	prefersFirst  bool             // the first host takes the lead back whenever it may
 
 	// promote stands in for the tool that replaces a leader, if the program elects none. It may be nil.

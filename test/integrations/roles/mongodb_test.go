@@ -5,6 +5,7 @@ package roles_test
 import (
 	"os/exec"
 	"testing"
+	"time"
 
 	"github.com/leadership-journal/journald/test/testenv"
 )
@@ -29,6 +30,7 @@ func mongoDB(t *testing.T, hosts []*host, login, flags string) (sys system, succ
 	}
 	return system{
 		file: "mongodb.yaml", subject: "orders/mongodb",
+		slowerQuery: 500 * time.Millisecond, // the driver's timeout, if mongod dies during a query
 		start: func(h *host) []*exec.Cmd {
 			h.write("key", "sharedsecret")
 			return []*exec.Cmd{h.start(mongod + " --replSet rs --bind_ip_all --dbpath . --nounixsocket --logpath mongod.log --logappend " +
