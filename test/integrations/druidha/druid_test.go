@@ -52,15 +52,16 @@ func TestDruid(t *testing.T) {
 		t.Run("stock "+s.name, func(t *testing.T) { s.test(t, nil) })
 		t.Run(s.name, func(t *testing.T) { s.test(t, withStartLimit()) })
 	}
-	t.Run("stock lost database", func(t *testing.T) { testLostDatabase(t, nil) })
-	t.Run("lost database", func(t *testing.T) { testLostDatabase(t, settings{}) })
+	t.Run("stock lost database", func(t *testing.T) { testLostDatabase(t, oldestDruid(t), nil) })
+	t.Run("lost database", func(t *testing.T) { testLostDatabase(t, installed.druid, settings{}) })
 	t.Run("duties", testDuties)
 	t.Run("router", testRouter)
 	t.Run("journald", testJournald)
 	t.Run("restart Overlords", func(t *testing.T) { testRollingRestart(t, overlord) })
 	t.Run("restart Coordinators", func(t *testing.T) { testRollingRestart(t, coordinator) })
 	t.Run("stock outage", func(t *testing.T) { testStockOutage(t, overlord, coordinator) })
+	t.Run("oldest outage", func(t *testing.T) { testOutage(t, oldestDruid(t), 1, overlord, coordinator) })
 	t.Run("outage", func(t *testing.T) {
-		testOutage(t, 5, overlord, overlord, overlord, coordinator)
+		testOutage(t, installed.druid, 5, overlord, overlord, overlord, coordinator)
 	})
 }

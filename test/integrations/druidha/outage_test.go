@@ -24,10 +24,10 @@ type pair struct {
 	unfit bool
 }
 
-func startPairs(t *testing.T, extra settings, roles ...string) (pairs []pair) {
+func startPairs(t *testing.T, druid release, extra settings, roles ...string) (pairs []pair) {
 	t.Helper()
 	c := newCluster(t)
-	c.pollInterval = 100 * time.Millisecond
+	c.druid, c.pollInterval = druid, 100*time.Millisecond
 	for i, role := range roles {
 		p := pair{cluster: c.withBasePath(fmt.Sprintf("/druid-%d", i)), unfit: i%2 == 1}
 		for j, disk := range []string{t.TempDir(), t.TempDir()} {
@@ -56,8 +56,8 @@ func startPairs(t *testing.T, extra settings, roles ...string) (pairs []pair) {
 // testOutage stops ZooKeeper for longer than the session timeout. The limits
 // count from the moment both nodes of a pair have reconnected, because that
 // delay depends on their ZooKeeper clients.
-func testOutage(t *testing.T, rounds int, roles ...string) {
-	pairs := startPairs(t, settings{}, roles...)
+func testOutage(t *testing.T, druid release, rounds int, roles ...string) {
+	pairs := startPairs(t, druid, settings{}, roles...)
 	for _, p := range pairs {
 		p.nodes[0].awaitFit()
 	}
@@ -126,10 +126,10 @@ func (c *cluster) firstLeader(since time.Time) (first time.Time) {
 	return first
 }
 
-// testStockOutage is the fault without the extension: two nodes lead once the
-// sessions from before the outage have ended.
+// testStockOutage is a fault of Druid 33 without the extension: two nodes lead once the
+// sessions from before the outage have ended. Druid 39 does not have it.
 func testStockOutage(t *testing.T, roles ...string) {
-	pairs := startPairs(t, nil, roles...)
+	pairs := startPairs(t, oldestDruid(t), nil, roles...)
 	returned := pairs[0].interrupt()
 	for _, p := range pairs {
 		a, b := p.nodes[0], p.nodes[1]

@@ -61,7 +61,7 @@ var slowStarts = []slowStart{
 
 // test has the leader lose ZooKeeper, and awaits the next one. If extra is nil, Druid is alone.
 func (s slowStart) test(t *testing.T, extra settings) {
-	c := startPairs(t, extra, s.role)[0]
+	c := startPairs(t, installed.druid, extra, s.role)[0]
 	leader, standby := c.leader()
 	leader.awaitLog(startedLog[s.role], 1)
 	c.awaitLatch(2)
@@ -84,8 +84,10 @@ func (s slowStart) test(t *testing.T, extra settings) {
 
 // testLostDatabase takes ZooKeeper and the database from a leading Coordinator, and returns
 // ZooKeeper first. Its next start fails, and so does the attempt to clean up after that.
-func testLostDatabase(t *testing.T, extra settings) {
+// Without the extension, Druid 33 lives through that, and Druid 39 exits.
+func testLostDatabase(t *testing.T, druid release, extra settings) {
 	c := newCluster(t)
+	c.druid = druid
 	n := c.node("a", coordinator, t.TempDir())
 	n.start(extra)
 	n.awaitLog(startedLog[coordinator], 1)
