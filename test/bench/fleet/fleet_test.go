@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -106,7 +105,7 @@ func BenchmarkRecovery(b *testing.B) {
 func recovery(b *testing.B, report reporter, ours, direct *place, args ...string) {
 	b.Helper()
 	components := ours.components
-	f, round := newFleet(b, components, ours, args...), 1
+	f, round := newFleet(b, 1, components, ours, "", args...), 1
 	win := func(atOnce int) {
 		f.all(report, atOnce, round, true)
 		patiently.Until(b, "journald has written all objects", func() bool { return ours.shows(round) })
@@ -122,8 +121,8 @@ func recovery(b *testing.B, report reporter, ours, direct *place, args ...string
 		f.all(report, components, round, false)
 		f.awaitRest()
 		round++
-		before := f.server.CPU()
-		took, cpu = append(took, timed(func() { win(components) })), append(cpu, f.server.CPU()-before)
+		before := f.servers.cpu()
+		took, cpu = append(took, timed(func() { win(components) })), append(cpu, f.servers.cpu()-before)
 		f.awaitRest()
 		baseline = append(baseline, timed(write))
 	}
@@ -136,13 +135,18 @@ func recovery(b *testing.B, report reporter, ours, direct *place, args ...string
 
 // BenchmarkOverload lets all locks be lost and won at once, without targets, beside two busy processes and ten
 // managed leaders, and watches for at most three minutes. The baseline is the time of a change if the reporters take turns.
+// In the cluster, the other two members take the place of the busy processes.
 func BenchmarkOverload(b *testing.B) {
-	for _, components := range []int{10_000, 50_000} {
-		b.Run(strconv.Itoa(components), func(b *testing.B) {
-			f, round := newFleet(b, components, nil), 1
+	for _, c := range []struct {
+		name                      string
+		servers, busy, components int
+	}{{"10000", 1, 2, 10_000}, {"50000", 1, 2, 50_000}, {"cluster", 3, 0, 10_000}} {
+		b.Run(c.name, func(b *testing.B) {
+			pager := newPager(b)
+			f, round := newFleet(b, c.servers, c.components, nil, pager.config()), 1
 			f.all((*fleet).byLockReport, calmly, round, true)
 			lost := f.lead(10)
-			for range 2 {
+			for range c.busy {
 				busy := exec.CommandContext(f.ctx, "sh", "-c", "while :; do :; done")
 				testenv.Leash(busy)
 				require.NoError(b, busy.Start())
@@ -156,7 +160,7 @@ func BenchmarkOverload(b *testing.B) {
 			calm, _ := f.watch(maxTime, func() { loseAndWin(calmly) })
 			rate, longestPause := f.watch(3*time.Minute, func() {
 				for b.Loop() {
-					loseAndWin(components)
+					loseAndWin(c.components)
 				}
 			})
 			require.Positive(b, rate)
@@ -166,6 +170,7 @@ func BenchmarkOverload(b *testing.B) {
 			f.awaitRest()
 			f.reportTrouble()
 			require.Zero(b, lost(), "healthy leaders have lost their terms")
+			pager.requireSilence(f)
 		})
 	}
 }
@@ -175,23 +180,23 @@ func (f *fleet) reportTrouble() {
 	f.b.ReportMetric(float64(f.failed.Load()), "failed")
 	f.b.ReportMetric(float64(f.timedOut.Load()), "timed-out")
 	f.b.ReportMetric(float64(f.putOff.Load()), "put-off")
-	f.b.ReportMetric(float64(f.server.PeakResident()>>20), "peak-MiB")
+	f.b.ReportMetric(float64(f.servers.peakResident()>>20), "peak-MiB")
 	require.Equal(f.b, 1, f.takeovers(), "journald has stepped down")
 }
 
 // BenchmarkJoins compares the processor time for 10,000 candidates of one component with that for 1,000.
 func BenchmarkJoins(b *testing.B) {
-	f, round := newFleet(b, 0, nil), 0
+	f, round := newFleet(b, 1, 0, nil, ""), 0
 	joins := func(candidates int) time.Duration {
 		round++
-		before := f.server.CPU()
+		before := f.servers.cpu()
 		each(b, candidates, calmly, func(i int) error {
 			f.post("/v1/events?wait=applied", fmt.Sprintf(
 				`{"kind":"join","group":"g%d","candidate":"a%d","incarnation":"1","components":["c"]}`, round, i), time.Minute)
 			return nil
 		})
 		f.awaitRest()
-		return f.server.CPU() - before
+		return f.servers.cpu() - before
 	}
 	var few, many []time.Duration
 	for b.Loop() {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,7 +33,7 @@ func (f *fleet) lead(leaders int) (lost func() int) {
 		return bytes.Count(text, []byte(word))
 	}
 	for i := range leaders {
-		run := bin.Command(f.ctx, "run", fmt.Sprint("managed/c", i), "--server", f.server.URL(), "--",
+		run := bin.Command(f.ctx, "run", fmt.Sprint("managed/c", i), "--server", strings.Join(f.servers.urls(), ","), "--",
 			"sh", "-c", `trap 'echo stop >>"$0"; exit' TERM; echo start >>"$0"; sleep infinity & wait`, file)
 		testenv.Leash(run)
 		require.NoError(f.b, run.Start())

@@ -31,11 +31,12 @@ type line struct {
 	usedAt  time.Time
 }
 
-func newLines(b *testing.B, url string, reporters int) lines {
+// newLines spreads the lines over the instances, so a reporter meets any of them, as behind a load balancer.
+func newLines(b *testing.B, urls []string, reporters int) lines {
 	b.Helper()
 	all := make(lines, min(reporters, maxLines))
 	for i := range cap(all) { // from one address, the kernel's search for a free port would take most of the time
-		l := &line{address: strings.TrimPrefix(url, "http://"), from: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+i%250))}}
+		l := &line{address: strings.TrimPrefix(urls[i%len(urls)], "http://"), from: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+i%250))}}
 		b.Cleanup(l.hangUp)
 		all <- l
 	}

@@ -11,8 +11,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,7 +36,7 @@ type fleet struct {
 	ctx        context.Context //nolint:containedctx // the life of the fleet
 	reporting  context.Context //nolint:containedctx // may end before
 	giveUp     context.CancelCauseFunc
-	server     *journald.Process
+	servers    instances
 	components int
 	lines      lines
 	cursors    []string
@@ -50,7 +48,7 @@ type fleet struct {
 }
 
 // newFleet starts journald, with a target for each group unless to is nil.
-func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
+func newFleet(b *testing.B, servers, components int, to *place, config string, args ...string) *fleet {
 	b.Helper()
 	var text strings.Builder
 	text.WriteString("profiling: true\ndefaults: {policy: {flapping: 1000, leaderlessAfter: 30m, " +
@@ -62,17 +60,15 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 		}
 		fmt.Fprintf(&text, "  - {name: g%d, targets: [%s]}\n", g, target)
 	}
-	file := filepath.Join(b.TempDir(), "journald.yaml")
-	require.NoError(b, os.WriteFile(file, []byte(text.String()), 0o600))
 	f := &fleet{
 		b: b, components: components, cursors: make([]string, components),
-		server: bin.Start(b, append(args, "--config", file, "--data", b.TempDir())...),
+		servers: startInstances(b, servers, text.String()+config, args...),
 	}
 	ctx, cancel := context.WithTimeout(b.Context(), maxTime)
 	b.Cleanup(cancel)
 	f.ctx, f.giveUp = context.WithCancelCause(ctx)
 	f.reporting = f.ctx
-	f.lines = newLines(b, f.server.URL(), max(components, calmly))
+	f.lines = newLines(b, f.servers.urls(), max(components, calmly))
 	f.awaitRest()
 	return f
 }
@@ -80,9 +76,9 @@ func newFleet(b *testing.B, components int, to *place, args ...string) *fleet {
 // awaitRest waits until journald uses hardly any processor time.
 func (f *fleet) awaitRest() {
 	little := 20*time.Millisecond + time.Duration(f.components)*3*time.Microsecond
-	for before := -time.Hour; f.server.CPU()-before > little; sleep.For(f.ctx, 500*time.Millisecond) {
+	for before := -time.Hour; f.servers.cpu()-before > little; sleep.For(f.ctx, 500*time.Millisecond) {
 		require.NoError(f.b, context.Cause(f.ctx))
-		before = f.server.CPU()
+		before = f.servers.cpu()
 	}
 }
 
@@ -171,9 +167,9 @@ func (f *fleet) byEvents(i, round int, holds bool) {
 	f.post("/v1/events", "["+events+"]", 30*time.Second)
 }
 
-// takeovers returns the number of times that the instance has become active.
+// takeovers returns the number of times that an instance has become active.
 func (f *fleet) takeovers() (n int) {
-	text, err := journald.NewClient().Do(f.b.Context(), http.MethodGet, f.server.URL()+"/metrics", nil)
+	text, err := journald.NewClient().Do(f.b.Context(), http.MethodGet, f.servers[0].URL()+"/metrics", nil)
 	require.NoError(f.b, err)
 	_, count, _ := bytes.Cut(text, []byte(`journald_events_appended_total{kind="takeover"} `))
 	_, err = fmt.Sscan(string(count), &n)
