@@ -20,14 +20,14 @@ func (s *Server) SetTimeouts(write, streamWrite, appending, catchUp time.Duratio
 // SetRecheckInterval shortens the time between two checks of a stream's sender.
 func (s *Server) SetRecheckInterval(d time.Duration) { s.accessRecheckInterval = d }
 
-// FallBehind makes lock reports wait for their round, as in a crowd that has lasted for some seconds. It returns the end of that.
+// FallBehind makes lock reports wait for their round, as in a crowd. It returns the end of that.
 func (s *Server) FallBehind() (end func()) {
 	unlock := make(chan struct{})
 	synctest.Wait() // for the listener, which uses the pacer
 	*s.service.Pacer = *turnstile.NewPacer(func() { <-unlock })
 	expired, cancel := context.WithCancel(context.Background())
 	for cancel(); s.service.Pacer.Pass(expired) == nil; {
-		<-time.After(10 * time.Millisecond)
+		synctest.Wait()
 	}
 	return func() { close(unlock) }
 }

@@ -17,7 +17,7 @@ const (
 	usualBacklog = math.MaxUint16 // the system lowers it to its limit
 )
 
-// Listener returns one that takes few connections while callers are paced. Senders that have given up come back on
+// Listener returns one that takes few connections in a lasting crowd. Senders that have given up come back on
 // new connections, and only opening and closing those can take all processors. The kernel turns them away for free.
 func (p *Pacer) Listener(l net.Listener) net.Listener { return &listener{Listener: l, pacer: p} }
 
@@ -33,14 +33,15 @@ func (l *listener) Accept() (net.Conn, error) {
 	l.accepted++
 	p := l.pacer
 	p.mu.Lock()
-	roundEnd, mustWait := p.roundEnd, p.mustWait() && l.accepted%acceptsPerRound == 0
+	roundEnd := p.roundEnd
+	mustWait := roundEnd != nil && time.Since(p.crowdedSince) >= senderTimeout && l.accepted%acceptsPerRound == 0
 	if mustWait {
 		p.crowdedUntil = time.Now() // the crowd is outside
 	}
-	isPacing := p.isPacing()
+	hasLasted := p.hasLasted()
 	p.mu.Unlock()
 
-	if err := l.shortenBacklog(isPacing); err != nil {
+	if err := l.shortenBacklog(hasLasted); err != nil {
 		return nil, err
 	}
 	if mustWait {

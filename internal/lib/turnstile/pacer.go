@@ -9,20 +9,20 @@ import (
 )
 
 const (
-	// callersPerRound leaves about half of the processors to other work.
-	callersPerRound = 128
+	// A crowd may be gone within its senders' timeout if it gets most of the processors, in large rounds.
+	// Once it has lasted longer, small rounds leave about half of them to other work.
+	largeRound, smallRound = 512, 128
+	senderTimeout          = 5 * time.Second
 
-	// A round that takes slowRound shows a crowd. One that is gone within its senders' timeout is best
-	// served at full speed, since sharing the processors would make it miss that. So pacing begins after that time.
-	slowRound     = 500 * time.Millisecond
-	senderTimeout = 5 * time.Second
+	// slowRound shows a crowd, as does a whole round of callers that wait.
+	slowRound = 500 * time.Millisecond
 )
 
-// Pacer keeps a lasting crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests
+// Pacer keeps a crowd out of the queue of Go's scheduler, which has no priorities. With thousands of requests
 // in that queue, each step of any other work takes seconds, even if the requests only run in order to be turned away.
 //
-// So callers pass in rounds, and a round ends once the goroutines that were runnable have run. The newest
-// callers go first: in the order of their arrival, each would pass only when its sender has given up.
+// So callers pass in rounds, and a round ends once the goroutines that were runnable have run. In a lasting crowd
+// the newest callers go first: in the order of their arrival, each would pass only when its sender has given up.
 type Pacer struct {
 	awaitLocks func()
 
@@ -38,10 +38,10 @@ type Pacer struct {
 // Otherwise they would gather behind a lock that is held for long, and go on as a crowd.
 func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks} }
 
-// Pass waits only in a lasting crowd. It fails if ctx ends before the caller's round.
+// Pass waits if the round is full. It fails if ctx ends before the caller's round.
 func (p *Pacer) Pass(ctx context.Context) error {
 	p.mu.Lock()
-	if !p.mustWait() {
+	if p.roundEnd == nil {
 		p.count()
 		p.mu.Unlock()
 		return nil
@@ -60,16 +60,19 @@ func (p *Pacer) Pass(ctx context.Context) error {
 	}
 }
 
-func (p *Pacer) mustWait() bool {
-	return p.roundEnd != nil && time.Since(p.crowdedSince) >= senderTimeout
+func (p *Pacer) roundSize() int {
+	if p.hasLasted() {
+		return smallRound
+	}
+	return largeRound
 }
 
 func (p *Pacer) count() {
-	if p.passed++; p.passed != callersPerRound {
+	if p.passed++; p.passed < p.roundSize() {
 		return
 	}
 	now := time.Now()
-	if !p.isPacing() && now.Sub(p.crowdedUntil) >= slowRound {
+	if !p.hasLasted() && now.Sub(p.crowdedUntil) >= slowRound {
 		p.crowdedSince, p.crowdedUntil = now, time.Time{}
 	}
 	p.roundEnd = make(chan struct{})
@@ -81,16 +84,20 @@ func (p *Pacer) endRound(filledAt time.Time) {
 	p.awaitLocks()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(filledAt) >= slowRound || p.waiting.Len() >= callersPerRound {
+	if time.Since(filledAt) >= slowRound || p.waiting.Len() >= p.roundSize() {
 		p.crowdedUntil = time.Now()
 	}
 	close(p.roundEnd)
 	for p.passed, p.roundEnd = 0, nil; p.roundEnd == nil && p.waiting.Len() > 0; p.count() {
-		close(p.waiting.Remove(p.waiting.Back()).(chan struct{})) //nolint:forcetypeassert // see waiting
+		next := p.waiting.Front()
+		if p.hasLasted() {
+			next = p.waiting.Back()
+		}
+		close(p.waiting.Remove(next).(chan struct{})) //nolint:forcetypeassert // see waiting
 	}
 }
 
-// isPacing reports whether a crowd has lasted, and may still be there. Its senders come back in waves.
-func (p *Pacer) isPacing() bool {
+// hasLasted reports whether a crowd has lasted, and may still be there. Its senders come back in waves.
+func (p *Pacer) hasLasted() bool {
 	return p.crowdedUntil.Sub(p.crowdedSince) >= senderTimeout && time.Since(p.crowdedUntil) < senderTimeout
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/leadership-journal/journald/internal/lib/turnstile"
 )
 
-const round = 128
+const round, smallRound = 512, 128
 
 // crowded returns a pacer whose first round has been full for some time. A round ends with each value that is sent to the channel.
 func crowded(t *testing.T, since time.Duration) (*turnstile.Pacer, chan struct{}) {
@@ -48,7 +48,7 @@ func pass(t *testing.T, pacer *turnstile.Pacer) {
 	}
 }
 
-func TestOnlyALastingCrowdIsPaced(t *testing.T) {
+func TestOnlyALastingCrowdGetsSmallRounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pacer, unlock := crowded(t, 4*time.Second)
 		nextRoundAfter := func(calm time.Duration) (passed int) {
@@ -57,21 +57,45 @@ func TestOnlyALastingCrowdIsPaced(t *testing.T) {
 			<-time.After(calm)
 			return arrive(t, pacer, 1000)
 		}
-		require.Equal(t, 1000, arrive(t, pacer, 1000))
-		require.Equal(t, 1000, nextRoundAfter(2*time.Second), "the wins after the losses are a new crowd")
-		<-time.After(3 * time.Second)
-		require.Equal(t, 1000, nextRoundAfter(0))
-		<-time.After(2 * time.Second)
 		require.Zero(t, arrive(t, pacer, 1000))
-		require.Equal(t, round, nextRoundAfter(4*time.Second), "a wave of the same crowd")
-		require.Equal(t, 1000, nextRoundAfter(time.Second))
+		require.Equal(t, round, nextRoundAfter(2*time.Second), "the wins after the losses are a new crowd")
+		<-time.After(3 * time.Second)
+		require.Equal(t, round, nextRoundAfter(0))
+		<-time.After(2 * time.Second)
+		require.Equal(t, smallRound, nextRoundAfter(4*time.Second), "a wave of the same crowd")
+		require.Equal(t, round, nextRoundAfter(time.Second))
 	})
 }
 
-func TestOtherWorkRunsBesideALastingCrowd(t *testing.T) {
+func TestCallersThatOneRoundServesAreNoCrowd(t *testing.T) {
+	for waiting, wantPassed := range map[int]int{round - 1: round, round: smallRound} {
+		synctest.Test(t, func(t *testing.T) {
+			pacer, unlock := crowded(t, 0)
+			for range 60 {
+				for range waiting {
+					go pass(t, pacer)
+				}
+				<-time.After(100 * time.Millisecond)
+				unlock <- struct{}{}
+				synctest.Wait()
+				arrive(t, pacer, round)
+			}
+			for arrive(t, pacer, 1) == 0 {
+				unlock <- struct{}{}
+				synctest.Wait()
+			}
+			arrive(t, pacer, round)
+			unlock <- struct{}{}
+			synctest.Wait()
+			require.Equal(t, wantPassed, arrive(t, pacer, 1000))
+		})
+	}
+}
+
+func TestOtherWorkRunsBesideANewCrowd(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
-		const crowd, steps = 100 * round, 5
+		const crowd, steps = 50 * round, 5
 		unlock, begin := make(chan struct{}), make(chan struct{})
 		pacer := turnstile.NewPacer(func() { <-unlock })
 		arrive(t, pacer, round)
@@ -84,7 +108,7 @@ func TestOtherWorkRunsBesideALastingCrowd(t *testing.T) {
 				passed.Add(1)
 			})
 		}
-		<-time.After(5 * time.Second)
+		synctest.Wait()
 		close(unlock)
 		close(begin)
 		for range steps {
@@ -95,26 +119,31 @@ func TestOtherWorkRunsBesideALastingCrowd(t *testing.T) {
 	})
 }
 
-func TestTheNewestCallersPassFirst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		pacer, unlock := crowded(t, 5*time.Second)
-		passed := make(chan int, round+1)
-		for i := range cap(passed) {
-			go func() { pass(t, pacer); passed <- i }()
-			synctest.Wait()
-		}
-		gone, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		require.ErrorIs(t, pacer.Pass(gone), context.DeadlineExceeded, "and it takes no place in the round")
-		require.Empty(t, passed)
+func TestTheNewestCallersPassFirstOnlyInALastingCrowd(t *testing.T) {
+	for _, c := range []struct {
+		since      time.Duration
+		size, last int
+	}{{0, round, round}, {5 * time.Second, smallRound, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			pacer, unlock := crowded(t, c.since)
+			passed := make(chan int, c.size+1)
+			for i := range cap(passed) {
+				go func() { pass(t, pacer); passed <- i }()
+				synctest.Wait()
+			}
+			gone, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			require.ErrorIs(t, pacer.Pass(gone), context.DeadlineExceeded, "and it takes no place in the round")
+			require.Empty(t, passed)
 
-		unlock <- struct{}{}
-		for range round {
-			require.NotZero(t, <-passed)
-		}
-		unlock <- struct{}{}
-		require.Zero(t, <-passed)
-	})
+			unlock <- struct{}{}
+			for range c.size {
+				require.NotEqual(t, c.last, <-passed)
+			}
+			unlock <- struct{}{}
+			require.Equal(t, c.last, <-passed)
+		})
+	}
 }
 
 type endlessListener struct{ net.Listener }
