@@ -93,8 +93,9 @@ func unpack(t *testing.T, file, home string) {
 }
 
 // logging has the times that package javalog knows, and all steps of the
-// election.
+// election, including those of a shutdown.
 const logging = `
+shutdownHook = disable
 rootLogger.level = INFO
 rootLogger.appenderRef.console.ref = console
 appender.console.name = console
