@@ -105,7 +105,7 @@ func BenchmarkRecovery(b *testing.B) {
 func recovery(b *testing.B, report reporter, ours, direct *place, args ...string) {
 	b.Helper()
 	components := ours.components
-	f, round := newFleet(b, 1, components, ours, "", args...), 1
+	f, round := newFleet(b, components, setup{to: ours, args: args}), 1
 	win := func(atOnce int) {
 		f.all(report, atOnce, round, true)
 		patiently.Until(b, "journald has written all objects", func() bool { return ours.shows(round) })
@@ -143,7 +143,7 @@ func BenchmarkOverload(b *testing.B) {
 	}{{"10000", 1, 2, 10_000}, {"50000", 1, 2, 50_000}, {"cluster", 3, 0, 10_000}} {
 		b.Run(c.name, func(b *testing.B) {
 			pager := newPager(b)
-			f, round := newFleet(b, c.servers, c.components, nil, pager.config()), 1
+			f, round := newFleet(b, c.components, setup{servers: c.servers, config: pager.config()}), 1
 			f.all((*fleet).byLockReport, calmly, round, true)
 			lost := f.lead(10)
 			for range c.busy {
@@ -186,7 +186,7 @@ func (f *fleet) reportTrouble() {
 
 // BenchmarkJoins compares the processor time for 10,000 candidates of one component with that for 1,000.
 func BenchmarkJoins(b *testing.B) {
-	f, round := newFleet(b, 1, 0, nil, ""), 0
+	f, round := newFleet(b, 0, setup{}), 0
 	joins := func(candidates int) time.Duration {
 		round++
 		before := f.servers.cpu()

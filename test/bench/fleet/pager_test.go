@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -27,9 +26,11 @@ type pager struct {
 func newPager(b *testing.B) *pager {
 	b.Helper()
 	p := &pager{}
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		text, err := io.ReadAll(r.Body)
-		if assert.NoError(b, err) && strings.Contains(string(text), `"severity":"critical"`) {
+		if err != nil {
+			w.WriteHeader(http.StatusServiceUnavailable) // journald repeats it
+		} else if strings.Contains(string(text), `"severity":"critical"`) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			p.pages = append(p.pages, string(text))

@@ -47,22 +47,29 @@ type fleet struct {
 	recorded []time.Time // when each change was done
 }
 
-// newFleet starts journald, with a target for each group unless to is nil.
-func newFleet(b *testing.B, servers, components int, to *place, config string, args ...string) *fleet {
+// setup has what a fleet may need beyond one instance.
+type setup struct {
+	servers int
+	to      *place // of each group's target
+	config  string // follows the groups
+	args    []string
+}
+
+func newFleet(b *testing.B, components int, s setup) *fleet {
 	b.Helper()
 	var text strings.Builder
 	text.WriteString("profiling: true\ndefaults: {policy: {flapping: 1000, leaderlessAfter: 30m, " +
 		"lease: {duration: 30m, renewEvery: 10m}, health: {staleAfter: 1h}}}\ngroups:\n" + managedGroup())
 	for g := range components / perGroup {
 		target := ""
-		if to != nil {
-			target = to.target(g)
+		if s.to != nil {
+			target = s.to.target(g)
 		}
 		fmt.Fprintf(&text, "  - {name: g%d, targets: [%s]}\n", g, target)
 	}
 	f := &fleet{
 		b: b, components: components, cursors: make([]string, components),
-		servers: startInstances(b, servers, text.String()+config, args...),
+		servers: startInstances(b, max(s.servers, 1), text.String()+s.config, s.args...),
 	}
 	ctx, cancel := context.WithTimeout(b.Context(), maxTime)
 	b.Cleanup(cancel)
