@@ -65,7 +65,8 @@ await step(page, "problems come first", async () => {
   await has("unhealthy", sick.locator('[data-label="Health"]'));
   assert.doesNotMatch(await page.locator("main").innerText(), /\dT\d\d:/, "alerts have the page's form of time");
   await has("nobody", region("Recent failovers").getByRole("row", { name: "payments/ledger" }));
-  await link(await region("Needs a look").locator(".count").textContent() + " to look at").waitFor();
+  await link("5 to look at").waitFor(); // once the alerts of the start have ended
+  assert.equal(await region("Needs a look").locator(".count").textContent(), "5");
   await check(page, "overview", [390, "light"]);
   await link("1 without leader").click();
   await link("shard-1").waitFor({ state: "detached" });
