@@ -121,7 +121,7 @@ func (f *follower) readStream(ctx context.Context, index int) error {
 	ctx, overdue, stop := f.client.unlessHung(ctx, index)
 	defer stop()
 
-	header := http.Header{"Accept": {"text/event-stream"}, "Prefer": {protocol.Changes}}
+	header := http.Header{"Accept": {eventStream}, "Prefer": {protocol.Changes}}
 	if len(f.client.servers) > 1 || f.client.isOverNATS {
 		header.Add("Prefer", protocol.QuickKeepAlive)
 	}

@@ -35,7 +35,7 @@ func (delay delayedServers) RoundTrip(r *http.Request) (*http.Response, error) {
 func openDelayed(t *testing.T, delay delayedServers) Client {
 	c, err := Open(t.Context(), Options{Server: "http://a,http://b", Group: "g", Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
-	c.(*httpClient).http.Transport = delay
+	c.(*httpClient).http.Transport, c.(*httpClient).streams.Transport = delay, delay
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	return c
 }

@@ -1,0 +1,94 @@
+package client
+
+import (
+	"context"
+	"encoding/json/v2"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/leadership-journal/journald/internal/wire/protocol"
+	"github.com/leadership-journal/journald/journal/alive"
+)
+
+// lateAnswerTimeout is how long a renewal that was given up keeps its connection.
+const lateAnswerTimeout = 15 * time.Second
+
+// Renew implements [Client].
+func (c *httpClient) Renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
+	newRevision, err := c.renew(ctx, key, heartbeat, revision)
+	response, ok := errors.AsType[*responseError](err)
+	if ok && response.fromJournald && response.problem.Status == http.StatusConflict {
+		err = &alive.Conflict{Key: key, Found: response.problem.Found}
+	}
+	if err != nil {
+		return 0, fmt.Errorf("renew the heartbeat of %s in %s: %w", key.Candidate, key.Group, err)
+	}
+	return newRevision, nil
+}
+
+func (c *httpClient) renew(
+	ctx context.Context, key alive.Key, heartbeat alive.Heartbeat, revision uint64,
+) (uint64, error) {
+	ctx, done, err := c.startCall(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer done()
+
+	body, err := json.Marshal(&protocol.Heartbeat{
+		Incarnation: heartbeat.Incarnation,
+		Revision:    revision,
+		Lease:       heartbeat.Lease,
+		Run:         heartbeat.Run,
+	})
+	if err != nil {
+		return 0, fmt.Errorf("encode the heartbeat: %w", err)
+	}
+
+	var newRevision atomic.Uint64
+	put := func(ctx context.Context, server *url.URL, _ time.Duration) error {
+		renewed, err := c.putHeartbeat(ctx, candidateURL(server, key.Group, key.Candidate)+"/alive", body)
+		if err == nil {
+			newRevision.Store(renewed)
+		}
+		return err
+	}
+	err = c.tryServers(ctx, renewTimeout, true, put)
+	return newRevision.Load(), err
+}
+
+// putHeartbeat returns when ctx ends, but lets a request that has been sent go on. Canceling it would
+// close its connection, and a leader may not get a new one in time from a server that a crowd has slowed.
+func (c *httpClient) putHeartbeat(ctx context.Context, target string, body []byte) (uint64, error) {
+	var isSent atomic.Bool
+	trace := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { isSent.Store(true) }}
+	request, cancel := context.WithTimeout(httptrace.WithClientTrace(c.ctx, trace), lateAnswerTimeout)
+
+	var renewed protocol.HeartbeatResult
+	result := make(chan error, 1)
+	go func() {
+		defer cancel()
+		err := c.exchange(request, http.MethodPut, target, body, &renewed)
+		if ctx.Err() != nil && isFinal(err) {
+			c.hasFailed.Store(false) // it was only slow
+		}
+		result <- err
+	}()
+
+	select {
+	case err := <-result:
+		return renewed.Revision, err
+	case <-ctx.Done():
+		if !isSent.Load() {
+			cancel()
+		}
+		return 0, &url.Error{Op: "Put", URL: target, Err: context.Cause(ctx)}
+	}
+}
