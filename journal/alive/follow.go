@@ -221,6 +221,7 @@ func (b *Bucket) deliver(
 			if err := checker.check(ctx); err != nil {
 				return cmp.Or(context.Cause(ctx), err)
 			}
+			ticker.Reset(checkInterval) // after a late tick, the next one could come before any idle message
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/stretchr/testify/require"
 
+	"github.com/leadership-journal/journald/internal/lib/sleep"
 	"github.com/leadership-journal/journald/journal/alive"
 	"github.com/leadership-journal/journald/test/testenv"
 	"github.com/leadership-journal/journald/test/testenv/natsenv"
@@ -179,6 +180,33 @@ func TestExpireOfMissingKeyRestartsWatch(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, written)
 	require.Equal(t, []string{"lost"}, e.waitFor("began"))
+}
+
+// slowListener takes its time for each change, as a projector does during a burst.
+type slowListener struct {
+	*recorder
+	takes time.Duration
+}
+
+func (l slowListener) Changed(changes []alive.Change) {
+	sleep.For(l.t.Context(), l.takes)
+	l.recorder.Changed(changes)
+}
+
+// After a restart the projector decides all groups again, which would keep it busy.
+func TestBusyListenerDoesNotRestartTheWatch(t *testing.T) {
+	for takes := 3 * time.Second; takes < 5*time.Second; takes += 300 * time.Millisecond {
+		virtual.Run(t, takes.String(), func(t *testing.T) {
+			b := open(t, connect(t, natsenv.URLs(t, 1)), 1)
+			r, e := &candidate{t: t, b: b}, &recorder{t: t, calls: make(chan string, 1000)}
+			ctx, cancel := context.WithTimeout(t.Context(), 4*takes)
+			defer cancel()
+			renewal := r.renew()
+			require.ErrorIs(t, b.Follow(ctx, slowListener{e, takes}), context.DeadlineExceeded)
+			require.Equal(t, []string{"began", renewal}, e.waitFor("lost"))
+			require.Empty(t, e.calls)
+		})
+	}
 }
 
 // TestFollowDetectsFailedConnection breaks the connection, and stalls it: the
