@@ -5,12 +5,14 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
 	"sync/atomic"
 	"time"
 
+	"github.com/leadership-journal/journald/internal/lib/network"
 	"github.com/leadership-journal/journald/internal/wire/protocol"
 	"github.com/leadership-journal/journald/journal/alive"
 )
@@ -75,9 +77,10 @@ func (c *httpClient) putHeartbeat(ctx context.Context, target string, body []byt
 	result := make(chan error, 1)
 	go func() {
 		defer cancel()
-		err := c.exchange(request, http.MethodPut, target, body, &renewed)
+		err := c.exchange(context.WithValue(request, renewalKey{}, request), http.MethodPut, target, body, &renewed)
 		if ctx.Err() != nil && isFinal(err) {
-			c.hasFailed.Store(false) // it was only slow
+			c.lateAnswers.Add(1)
+			c.hasFailed.Store(false)
 		}
 		result <- err
 	}()
@@ -90,5 +93,19 @@ func (c *httpClient) putHeartbeat(ctx context.Context, target string, body []byt
 			cancel()
 		}
 		return 0, &url.Error{Op: "Put", URL: target, Err: context.Cause(ctx)}
+	}
+}
+
+// renewalKey leads from the context of a dial, which outlives its request, to that of a renewal.
+type renewalKey struct{}
+
+// endingWithRenewal stops dialing for a renewal that another connection has served. The next
+// one would use the newest connection, which a server with a full backlog may never accept.
+func endingWithRenewal(dialer network.Dialer) func(context.Context, string, string) (net.Conn, error) {
+	return func(ctx context.Context, protocol, address string) (net.Conn, error) {
+		if renewal, ok := ctx.Value(renewalKey{}).(context.Context); ok {
+			ctx = renewal
+		}
+		return dialer.DialContext(ctx, protocol, address)
 	}
 }

@@ -23,7 +23,8 @@ import (
 type pipes struct {
 	network.Simulation
 	accepted chan net.Conn
-	isFull   atomic.Bool // it takes no more connections
+	isFull   atomic.Bool  // it takes no more connections
+	connects atomic.Int64 // the time that a connection takes
 	dialed   atomic.Int32
 	open     atomic.Int32
 }
@@ -47,6 +48,9 @@ func (p *pipes) DialContext(ctx context.Context, _, _ string) (net.Conn, error) 
 	if p.isFull.Load() {
 		sleep.For(ctx, dialTimeout)
 		return nil, io.ErrNoProgress
+	}
+	if !sleep.For(ctx, time.Duration(p.connects.Load())) {
+		return nil, ctx.Err()
 	}
 	ours, theirs := net.Pipe()
 	p.accepted <- numbered{theirs, p.dialed.Add(1)}
@@ -112,6 +116,29 @@ func TestRenewalsGoOnWhenASlowServerTakesNoMoreConnections(t *testing.T) {
 			require.Equal(t, renewalsTime, time.Since(began))
 
 			sleep.For(t.Context(), 250*time.Millisecond)
+			require.NoError(t, renewOnce(t, c))
+		})
+	}
+}
+
+// A connection looks open to the client although a full backlog has dropped it.
+func TestWorkingConnectionIsPreferredToOneThatWasNeverAccepted(t *testing.T) {
+	for _, connects := range []time.Duration{0, 2 * time.Second} { // before and after the late answer
+		synctest.Test(t, func(t *testing.T) {
+			var delay atomic.Int64
+			c, server := openPipes(t, func(connection int32) (time.Duration, int) {
+				if connection > 1 {
+					return time.Hour, http.StatusOK
+				}
+				return time.Duration(delay.Swap(0)), http.StatusOK
+			})
+			require.NoError(t, renewOnce(t, c))
+			server.connects.Store(int64(connects))
+			delay.Store(int64(renewalsTime + time.Second))
+			require.Error(t, renewOnce(t, c))
+			require.Equal(t, connects == 0, renewOnce(t, c) != nil)
+
+			sleep.For(t.Context(), 3*time.Second)
 			require.NoError(t, renewOnce(t, c))
 		})
 	}
