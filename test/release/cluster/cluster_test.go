@@ -72,6 +72,7 @@ func TestCluster(t *testing.T) {
 	t.Run("slips", testSlips)
 	t.Run("helm", testHelm)
 	t.Run("growth", testGrowth)
+	t.Run("restore", testRestore)
 	t.Run("identities", testIdentities)
 	t.Run("causes", testCauses)
 }
