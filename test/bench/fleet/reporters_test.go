@@ -174,12 +174,17 @@ func (f *fleet) byEvents(i, round int, holds bool) {
 	f.post("/v1/events", "["+events+"]", 30*time.Second)
 }
 
-// takeovers returns the number of times that an instance has become active.
-func (f *fleet) takeovers() (n int) {
-	text, err := journald.NewClient().Do(f.b.Context(), http.MethodGet, f.servers[0].URL()+"/metrics", nil)
-	require.NoError(f.b, err)
-	_, count, _ := bytes.Cut(text, []byte(`journald_events_appended_total{kind="takeover"} `))
-	_, err = fmt.Sscan(string(count), &n)
-	require.NoError(f.b, err)
-	return n
+// takeovers returns the number of times that an instance has become active. One that started late has not counted the first.
+func (f *fleet) takeovers() (most int) {
+	for _, url := range f.servers.urls() {
+		text, err := journald.NewClient().Do(f.b.Context(), http.MethodGet, url+"/metrics", nil)
+		require.NoError(f.b, err)
+		if _, count, found := bytes.Cut(text, []byte(`journald_events_appended_total{kind="takeover"} `)); found {
+			var n int
+			_, err = fmt.Sscan(string(count), &n)
+			require.NoError(f.b, err)
+			most = max(most, n)
+		}
+	}
+	return most
 }
