@@ -71,12 +71,14 @@ func (c *httpClient) renew(
 func (c *httpClient) putHeartbeat(ctx context.Context, target string, body []byte) (uint64, error) {
 	var isSent atomic.Bool
 	trace := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { isSent.Store(true) }}
-	request, cancel := context.WithTimeout(httptrace.WithClientTrace(c.ctx, trace), lateAnswerTimeout)
+	request, cancel := context.WithCancelCause(httptrace.WithClientTrace(c.ctx, trace))
+	limit := time.AfterFunc(lateAnswerTimeout, func() { cancel(context.DeadlineExceeded) })
 
 	var renewed protocol.HeartbeatResult
 	result := make(chan error, 1)
 	go func() {
-		defer cancel()
+		defer cancel(nil)
+		defer limit.Stop()
 		err := c.exchange(context.WithValue(request, renewalKey{}, request), http.MethodPut, target, body, &renewed)
 		if ctx.Err() != nil && isFinal(err) {
 			c.lateAnswers.Add(1)
@@ -85,15 +87,17 @@ func (c *httpClient) putHeartbeat(ctx context.Context, target string, body []byt
 		result <- err
 	}()
 
+	var err error
 	select {
-	case err := <-result:
-		return renewed.Revision, err
+	case err = <-result:
 	case <-ctx.Done():
-		if !isSent.Load() {
-			cancel()
+		if isSent.Load() {
+			return 0, &url.Error{Op: "Put", URL: target, Err: context.Cause(ctx)}
 		}
-		return 0, &url.Error{Op: "Put", URL: target, Err: context.Cause(ctx)}
+		cancel(context.Cause(ctx)) // also over NATS, where the error may then name a missing right
+		err = <-result
 	}
+	return renewed.Revision, err
 }
 
 // renewalKey leads from the context of a dial, which outlives its request, to that of a renewal.
