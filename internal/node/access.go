@@ -31,7 +31,7 @@ func (n *Node) enableTLS() error {
 	if err := n.openTLS(); err != nil || n.tls == nil {
 		return err
 	}
-	n.listener = server.TLSListener{TCPListener: n.listener.(*net.TCPListener), Config: n.tls.Config()}
+	n.listener = server.NewTLSListener(n.listener.(*net.TCPListener), n.tls.Config())
 	return nil
 }
 

@@ -25,6 +25,7 @@ const (
 // the newest callers go first: in the order of their arrival, each would pass only when its sender has given up.
 type Pacer struct {
 	awaitLocks func()
+	weight     int // of a caller, in requests
 
 	mu       sync.Mutex
 	passed   int           // in this round
@@ -36,7 +37,7 @@ type Pacer struct {
 
 // NewPacer takes a function that waits for the locks which the callers need.
 // Otherwise they would gather behind a lock that is held for long, and go on as a crowd.
-func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks} }
+func NewPacer(awaitLocks func()) *Pacer { return &Pacer{awaitLocks: awaitLocks, weight: 1} }
 
 // Pass waits if the round is full. It fails if ctx ends before the caller's round.
 func (p *Pacer) Pass(ctx context.Context) error {
@@ -62,9 +63,9 @@ func (p *Pacer) Pass(ctx context.Context) error {
 
 func (p *Pacer) roundSize() int {
 	if p.hasLasted() {
-		return smallRound
+		return smallRound / p.weight
 	}
-	return largeRound
+	return largeRound / p.weight
 }
 
 func (p *Pacer) count() {
