@@ -21,7 +21,7 @@ func PaceHandshakes(config *tls.Config) {
 func (p *Pacer) pace(config *tls.Config) {
 	next := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), senderTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), senderTimeout) //nolint:forbidigo // that of hello outlives this call
 		defer cancel()
 		if err := p.Pass(ctx); err != nil {
 			return nil, fmt.Errorf("wait among many handshakes: %w", err)
