@@ -156,7 +156,7 @@ func TestStreamLeavesTheConnectionToTheRenewals(t *testing.T) {
 }
 
 func TestFailureLeadsToAnotherInstanceBehindALoadBalancer(t *testing.T) {
-	for _, failure := range []time.Duration{0, time.Hour} { // an error, and silence
+	for _, failure := range []time.Duration{0, renewalsTime + time.Second, time.Hour} { // an error, a late one, and silence
 		synctest.Test(t, func(t *testing.T) {
 			const pooled = 3
 			var hasFailed atomic.Bool
@@ -175,12 +175,30 @@ func TestFailureLeadsToAnotherInstanceBehindALoadBalancer(t *testing.T) {
 			}
 			hasFailed.Store(true)
 			require.Error(t, renewOnce(t, c))
+			sleep.For(t.Context(), 2*time.Second)
 			require.NoError(t, renewOnce(t, c))
 
 			sleep.For(t.Context(), lateAnswerTimeout)
 			require.EqualValues(t, 1, server.open.Load())
 		})
 	}
+}
+
+func TestTimelyAnswerOfAnotherInstanceDoesNotKeepAFailedOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := openPipes(t, func(connection int32) (time.Duration, int) {
+			if connection == 1 {
+				return time.Second, http.StatusServiceUnavailable
+			}
+			return 0, http.StatusOK
+		})
+		failure := make(chan error)
+		go func() { failure <- renewOnce(t, c) }()
+		synctest.Wait()
+		require.NoError(t, renewOnce(t, c))
+		require.Error(t, <-failure)
+		require.NoError(t, renewOnce(t, c))
+	})
 }
 
 func TestRefusedStreamTriesAnotherConnection(t *testing.T) {
